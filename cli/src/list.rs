@@ -1,7 +1,7 @@
 //! What all lists share: how many items, the pages on their way out, and what an answer does not
 //! know.
 
-use std::io::Write;
+use std::io::{IsTerminal, Write};
 
 use clap::Args;
 use serde_json::Value;
@@ -13,33 +13,37 @@ use crate::failure::Failure;
 use crate::output::{Column, Format, Lister, at};
 use crate::resolve;
 
+/// The rows that a terminal gets without a flag.
+const ON_TERMINAL: usize = 1_000;
+
 /// How much of a list.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Limit {
-    /// Print at most this many rows, in any output format
-    #[arg(short = 'n', long, value_name = "N", default_value_t = 1_000,
-        value_parser = clap::value_parser!(u32).range(1..))]
-    limit: u32,
+    /// Print at most this many rows [default: 1000 on a terminal, and otherwise all]
+    #[arg(short = 'n', long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    limit: Option<u32>,
     /// Print every row
     #[arg(long, conflicts_with = "limit")]
     all: bool,
 }
 
 impl Limit {
-    pub(crate) const ALL: Self = Self { limit: u32::MAX, all: true };
+    pub(crate) const ALL: Self = Self { limit: None, all: true };
 
     pub(crate) const fn is_all(self) -> bool {
         self.all
     }
 
     pub(crate) fn items(self) -> usize {
-        if self.all { usize::MAX } else { self.limit as usize }
+        // Unit tests write to buffers, whichever terminal runs them.
+        let is_screen = !self.all && !cfg!(test) && std::io::stdout().is_terminal();
+        self.limit.map_or(if is_screen { ON_TERMINAL } else { usize::MAX }, |limit| limit as usize)
     }
 
     /// Says that there is more, where there is.
-    fn tell(self, more: bool) {
+    pub(crate) fn tell(self, more: bool) {
         if more {
-            note(&format!("note: only the first {}; --limit or --all asks for more", self.limit));
+            note(&format!("note: only the first {}; --limit or --all asks for more", self.items()));
         }
     }
 }

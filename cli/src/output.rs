@@ -106,13 +106,19 @@ impl Table {
     }
 }
 
+/// A longer table in a pipe or a file is aligned in parts of this many rows, so that it needs no more memory.
+const ALIGNED_ROWS: usize = 10_000;
+
 /// Writes the items of a list, which come page by page.
 pub struct Lister<'a> {
     format: Format,
     cells: Cells<'a>,
     /// The headings and the rows that are not written yet.
     rows: Vec<Vec<String>>,
-    held: Vec<Value>,
+    /// The widths of the table's columns so far; empty until a part of it is written.
+    widths: Vec<usize>,
+    /// Whether the JSON array has begun.
+    is_open: bool,
     out: &'a mut dyn Write,
 }
 
@@ -128,7 +134,8 @@ impl<'a> Lister<'a> {
             format,
             cells: Cells::Columns(columns),
             rows: vec![headings(columns)],
-            held: Vec::new(),
+            widths: Vec::new(),
+            is_open: false,
             out,
         }
     }
@@ -141,10 +148,17 @@ impl<'a> Lister<'a> {
     ) -> Self {
         let names = pointers.iter().filter_map(|pointer| pointer.rsplit('/').next());
         let rows = vec![names.map(|name| name.to_uppercase().replace('_', " ")).collect()];
-        Self { format, cells: Cells::Pointers(pointers), rows, held: Vec::new(), out }
+        Self {
+            format,
+            cells: Cells::Pointers(pointers),
+            rows,
+            widths: Vec::new(),
+            is_open: false,
+            out,
+        }
     }
 
-    /// Takes a page. Lines of JSON and CSV are written at once; an array and a table's widths need all.
+    /// Takes a page. JSON and CSV are written at once; a table waits for its widths.
     ///
     /// # Errors
     /// Where the output cannot be written.
@@ -157,27 +171,47 @@ impl<'a> Lister<'a> {
             Format::Ndjson => {
                 items.iter().try_for_each(|item| json(item, Format::Ndjson, self.out))?
             }
-            Format::Json | Format::Fhir => self.held.extend(items),
+            Format::Json | Format::Fhir if items.is_empty() => {}
+            Format::Json | Format::Fhir => {
+                let array = serde_json::to_string_pretty(&items)?;
+                let elements = array.strip_circumfix("[", "\n]").unwrap_or_default();
+                let start = if std::mem::replace(&mut self.is_open, true) { ',' } else { '[' };
+                write!(self.out, "{start}{}", visible_json(elements))?;
+            }
             Format::Csv if !items.is_empty() => records(self.rows.drain(..).chain(rows), self.out)?,
             Format::Csv | Format::Table => self.rows.extend(rows),
         }
+        if self.rows.len() > ALIGNED_ROWS && terminal_width().is_none() {
+            self.write_part()?;
+        }
         Ok(())
+    }
+
+    fn take_table(&mut self) -> Table {
+        let mut table = Table::default();
+        self.rows.drain(..).for_each(|row| table.row(row));
+        table
+    }
+
+    fn write_part(&mut self) -> io::Result<()> {
+        let table = self.take_table();
+        self.widths = table.widths(&self.widths);
+        table.write_as(&self.widths, self.out)
     }
 
     /// Writes what was held until all pages are there.
     ///
     /// # Errors
     /// Where the output cannot be written.
-    pub fn finish(self) -> io::Result<()> {
+    pub fn finish(mut self) -> io::Result<()> {
         match self.format {
             Format::Ndjson => Ok(()),
-            Format::Json | Format::Fhir => json(&Value::Array(self.held), Format::Json, self.out),
-            Format::Csv => records(self.rows, self.out),
-            Format::Table => {
-                let mut table = Table::default();
-                self.rows.into_iter().for_each(|row| table.row(row));
-                table.print(self.out)
+            Format::Json | Format::Fhir => {
+                writeln!(self.out, "{}]", if self.is_open { '\n' } else { '[' })
             }
+            Format::Csv => records(self.rows, self.out),
+            Format::Table if self.widths.is_empty() => self.take_table().print(self.out),
+            Format::Table => self.write_part(),
         }
     }
 }

@@ -44,6 +44,7 @@ pub mod event;
 pub mod fault;
 pub mod fingerprint;
 pub mod golden;
+pub mod guests;
 pub mod id;
 pub mod indicator;
 pub mod link;

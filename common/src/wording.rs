@@ -11,6 +11,9 @@ pub const COLUMN_ADVICE: &str = "use --column FIELD=HEADING";
 /// How a table is read without one of its fields.
 pub const SKIP_ADVICE: &str = "with --column FIELD=";
 
+/// How to go on after an import has stopped at its removals.
+pub const REMOVALS_ADVICE: &str = "To remove them, repeat with --allow-removals. To keep both files, name another list with --list.";
+
 /// The end of the warning about unknown statuses in a CMMS inventory. The console replaces it with
 /// the name of its own table.
 pub const STATUS_ADVICE: &str = "with --status TEXT=MEANING";

@@ -16,7 +16,7 @@ use crate::dissect::DISSECTORS;
 use crate::enrolment::Papers;
 use crate::inspect::{self, Format};
 use crate::reader::random_key;
-use crate::sensor::{EXIT_IO, Sensor, is_of_the_spool, wait_for_room};
+use crate::sensor::{Captures, EXIT_IO, Sensor, is_of_the_spool, wait_for_room};
 use crate::spool::Spool;
 use crate::{confine, doctor, worker};
 
@@ -53,6 +53,7 @@ pub enum Command {
     #[command(
         after_help = "Example:\n  wardmesh-sensor replay ward.pcap --speed 10x --config sensor.toml\n\n\
         Waits until every event is acknowledged, then prints a JSON summary.\n\
+        A capture that this sensor has read before is skipped.\n\
         Events keep their capture times. For a capture older than 24 hours, pass\n\
         --since to 'wardmesh events list' and 'wardmesh flows list'."
     )]
@@ -104,6 +105,9 @@ pub struct Common {
     /// Append an fsynced JSON line per batch emitted, acknowledged, dropped or lost
     #[arg(long, value_name = "FILE")]
     ledger: Option<PathBuf>,
+    /// Read captures that this sensor has read before, so that they count again
+    #[arg(long, env = "WARDMESH_REPLAY_AGAIN")]
+    again: bool,
 }
 
 /// See [`Command::Run`].
@@ -290,14 +294,17 @@ fn run_sensor(
         };
         anyhow::ensure!(began, "stopped while it waited for room");
         let sensor = Sensor::start(&config, route, common.ledger.clone())?.importing(imports);
+        let again = common.again;
         let Some((files, speed)) = replay else {
             let logs = config.logs().cloned().collect();
-            let files = (config.capture.files, config.capture.speed);
+            let files =
+                Captures { files: config.capture.files, speed: config.capture.speed, again };
             let _polling = sensor.poll(polled).await?;
             return sensor.run_until(interfaces, files, logs, signal).await;
         };
+        let captures = Captures { files, speed: speed.unwrap_or(config.capture.speed), again };
         let summary = tokio::select! {
-            summary = sensor.drain(files, speed.unwrap_or(config.capture.speed)) => summary?,
+            summary = sensor.drain(captures) => summary?,
             () = signal => {
                 anyhow::bail!("stopped before all was acknowledged; the rest stays in the spool");
             }
@@ -363,7 +370,7 @@ mod tests {
     #[test]
     fn a_bad_configuration_has_its_own_exit_code() {
         let config = || PathBuf::from("no-such-folder/sensor.toml");
-        let common = || Common { config: config(), aggregator: None, ledger: None };
+        let common = || Common { config: config(), aggregator: None, ledger: None, again: false };
         let commands = [
             Command::Run(Run { import: Vec::new(), common: common() }),
             Command::Config(ConfigCommand::Check { config: config() }),

@@ -131,8 +131,8 @@ impl Config {
         for address in &nodes {
             check_address(address).map_err(|fault| ("uplink.addresses", fault))?;
         }
-        if self.spool.budget_bytes < BUDGET_BYTES_MIN {
-            let fault = format!("{} is below {BUDGET_BYTES_MIN}", self.spool.budget_bytes);
+        if let Some(budget @ ..BUDGET_BYTES_MIN) = self.spool.budget_bytes {
+            let fault = format!("{budget} is below {BUDGET_BYTES_MIN}");
             return Err(("spool.budget_bytes", fault));
         }
         if self.capture.readers == Some(0) {
@@ -176,8 +176,10 @@ impl Config {
 pub struct SpoolConfig {
     /// The spool directory. Default: `/var/lib/wardmesh-sensor/spool`.
     pub folder: PathBuf,
-    /// Size of the spool, at least 2 MiB. 1 GiB holds five million events before compression. Default: 1 GiB.
-    pub budget_bytes: u64,
+    /// Size of the spool's folder on disk, at least 2 MiB. Each GiB holds about four million events. Default: half of the
+    /// free space at the start, up to 64 GiB.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub budget_bytes: Option<u64>,
     /// Below this much free space nothing more is spooled. Spooled events are kept and sent. Default: 64 MiB.
     pub reserve_bytes: u64,
 }
@@ -186,7 +188,7 @@ impl Default for SpoolConfig {
     fn default() -> Self {
         Self {
             folder: Path::new(STATE).join("spool"),
-            budget_bytes: 1024 * 1024 * 1024,
+            budget_bytes: None,
             reserve_bytes: 64 * 1024 * 1024,
         }
     }
@@ -206,7 +208,7 @@ pub struct CaptureConfig {
     pub ring_bytes: Option<usize>,
     /// A compiled BPF filter: the output of `tcpdump -ddd EXPRESSION`. Default: all frames.
     pub filter: String,
-    /// Captures to replay, as new events, at every start. `wardmesh-sensor run --import FILE` reads a capture once.
+    /// Captures to replay at the start. One whose content was read before is skipped, unless `--again` is given.
     pub files: Vec<PathBuf>,
     /// Replay speed: `max`, or a multiple such as `10x`. Default: `max`.
     pub speed: Speed,

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use wardmesh_common::clock;
 use wardmesh_common::event::Counter;
 
 use crate::batch::Archive;
@@ -21,11 +22,16 @@ const UNSYNCED_MAX: usize = 32;
 /// How often a blocked source checks for spool space or a stop request.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
+/// The health counter that dates refused events: the seconds from the first refusal to the report.
+const REFUSING_SECONDS: &str = "spool.refusing_seconds";
+
 /// Counts of lost data, reader crashes and stalls since the last health report.
 #[derive(Debug, Default)]
 pub struct Losses {
     /// Events that a full spool refused.
     pub refused: AtomicU64,
+    /// The time of the first of those refusals, in milliseconds since the Unix epoch; 0 if there was none.
+    pub refused_since: AtomicU64,
     /// Bytes of a broken spool that was set aside.
     pub spool_bytes: AtomicU64,
     /// Events that the ledger lists as emitted but that are missing from the spool.
@@ -49,7 +55,12 @@ impl Losses {
         let taken = all.map(|(key, count)| (key, count.swap(0, Ordering::AcqRel)));
         // Round up, so that any wait is reported as at least one second.
         let starved = self.starved.swap(0, Ordering::AcqRel).div_ceil(1_000);
-        let counters = taken.into_iter().chain([("spool.disk_full_seconds", starved)]);
+        let refusing = match self.refused_since.swap(0, Ordering::AcqRel) {
+            0 => 0,
+            since => clock::now().as_millis().saturating_sub(since) / 1_000 + 1,
+        };
+        let spans = [("spool.disk_full_seconds", starved), (REFUSING_SECONDS, refusing)];
+        let counters = taken.into_iter().chain(spans);
         let some = counters.filter(|(_, value)| *value > 0);
         some.map(|(key, value)| Counter { key: key.into(), value }).collect()
     }
@@ -63,16 +74,29 @@ impl Losses {
                 "dropped.spool.lost_events" => (&self.spool_events, *value),
                 "reader.crashes" => (&self.crashes, *value),
                 "spool.disk_full_seconds" => (&self.starved, value.saturating_mul(1_000)),
+                REFUSING_SECONDS => {
+                    let since = clock::now().as_millis().saturating_sub(value * 1_000);
+                    self.refused_since.store(since, Ordering::Release);
+                    continue;
+                }
                 _ => continue,
             };
             count.fetch_add(value, Ordering::AcqRel);
         }
     }
 
-    /// Whether the disk was full since the last `take`. This is reported as soon as the spool has
+    /// Counts the events of a refused batch.
+    fn refuse(&self, events: u32) {
+        self.refused.fetch_add(events.into(), Ordering::AcqRel);
+        let now = clock::now().as_millis();
+        // It fails if an earlier refusal is still to be reported.
+        let _ = self.refused_since.compare_exchange(0, now, Ordering::AcqRel, Ordering::Acquire);
+    }
+
+    /// Whether the spool or its disk was full since the last `take`. This is reported as soon as the spool has
     /// space, without waiting for the next heartbeat.
     pub(crate) fn is_urgent(&self) -> bool {
-        self.starved.load(Ordering::Acquire) > 0
+        self.starved.load(Ordering::Acquire) > 0 || self.refused.load(Ordering::Acquire) > 0
     }
 }
 
@@ -100,7 +124,7 @@ impl Intake {
         while self.unsynced.len() > most {
             let Some(answer) = self.unsynced.pop_front() else { break };
             if let Kept::Refused(events) = answer.wait()? {
-                self.losses.refused.fetch_add(events.into(), Ordering::AcqRel);
+                self.losses.refuse(events);
                 if !self.spool.has_disk_room(0) {
                     self.losses.starved.fetch_add(1, Ordering::AcqRel);
                 }

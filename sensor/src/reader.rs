@@ -113,6 +113,14 @@ pub trait Outlet {
     fn take_clues(&mut self, _clues: Archive) -> Result<(), Self::Error> {
         Ok(())
     }
+
+    /// Shows that the loop of a live source still turns. Called about once a second.
+    ///
+    /// # Errors
+    /// As [`take`](Self::take).
+    fn report_alive(&mut self) -> Result<(), Self::Error> {
+        Ok(())
+    }
 }
 
 /// An [`Outlet`] that discards every archive.
@@ -276,6 +284,7 @@ impl<O: Outlet> Reader<O> {
                 continue;
             }
             let since = std::mem::replace(&mut asked, Instant::now());
+            self.outlet.report_alive()?;
             self.count_losses(&mut capture);
             idle = if self.read.frames > before { Duration::ZERO } else { idle + since.elapsed() };
             before = self.read.frames;

@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::os::fd::OwnedFd;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -25,12 +25,12 @@ use crate::pipeline::Settings;
 use crate::reader::Outlet;
 use crate::reader::Read;
 use crate::snmp;
-use crate::spool::{Spool, SpoolError};
+use crate::spool::{Spool, SpoolError, frame_bytes_within};
 use crate::uplink::dial::Dialler;
 use crate::uplink::route::Route;
 use crate::uplink::{Uplink, UplinkStatus};
 use crate::vitals::{Heartbeat, INTERVAL, Totals, Vitals};
-use crate::worker::{Import, Kind, Source, Ward, WorkerError};
+use crate::worker::{Import, Kind, Logs, Source, Ward, WorkerError};
 use wardmesh_common::event::Event;
 
 /// What a replay came to, printed as one JSON object.
@@ -39,6 +39,8 @@ pub struct Summary {
     /// What was read.
     #[serde(flatten)]
     pub read: Read,
+    /// Captures that this sensor had read before.
+    pub skipped: u64,
     /// Events refused by the spool.
     pub refused: u64,
     /// Events that are durable in the spool.
@@ -47,6 +49,17 @@ pub struct Summary {
     pub events_acked: u64,
     /// Events that the aggregator will never take.
     pub events_dead: u64,
+}
+
+/// Capture files to read, in their order.
+#[derive(Clone, Debug)]
+pub struct Captures {
+    /// Their paths.
+    pub files: Vec<PathBuf>,
+    /// The speed of the replay.
+    pub speed: Speed,
+    /// Whether content that was read before is read again.
+    pub again: bool,
 }
 
 /// A running sensor.
@@ -66,6 +79,9 @@ pub const EXIT_IO: u8 = 74;
 /// How often the end of draining is looked at.
 const DRAIN_POLL: Duration = Duration::from_millis(20);
 
+/// How long files and logs wait for the site's guest networks. Without an answer, those of the last session apply.
+const GUESTS_WITHIN: Duration = Duration::from_secs(2);
+
 impl Sensor {
     /// Opens the spool and starts the uplink; what is read comes after it.
     ///
@@ -84,7 +100,7 @@ impl Sensor {
         let ledger = ledger
             .map(|path| Ledger::open(&path).with_context(|| path.display().to_string()))
             .transpose()?;
-        let (folder, budget) = (&config.spool.folder, config.spool.budget_bytes);
+        let (folder, budget) = (&config.spool.folder, frame_bytes_within(config.spool.budget()));
         let (spool, aside) = Spool::open(folder, budget, random::u64(), ledger)?;
         spool.watch(Arc::new(volume(config)));
         let spool_events = AtomicU64::new(spool.counts().lost.load(Ordering::Acquire));
@@ -159,15 +175,16 @@ impl Sensor {
     ///
     /// # Errors
     /// Where a file is no capture, or the spool failed.
-    pub async fn drain(self, files: Vec<PathBuf>, speed: Speed) -> anyhow::Result<Summary> {
+    pub async fn drain(self, captures: Captures) -> anyhow::Result<Summary> {
         let Self { spool, ward, vitals, stop, uplink, .. } = self;
+        let _ = tokio::time::timeout(GUESTS_WITHIN, spool.knows_guests()).await;
         let (reader, intake) = (ward.clone(), spool.clone());
         let reading = move || {
-            let read = read_files(&reader, &intake, &files, speed);
+            let read = read_files(&reader, &intake, &captures);
             vitals.last_words()?;
             read
         };
-        let read = tokio::task::spawn_blocking(reading).await??;
+        let (read, skipped) = tokio::task::spawn_blocking(reading).await??;
         while !spool.is_drained() {
             anyhow::ensure!(!spool.has_failed(), SpoolFailed);
             tokio::time::sleep(DRAIN_POLL).await;
@@ -177,6 +194,7 @@ impl Sensor {
         let count = |count: &AtomicU64| count.load(Ordering::Acquire);
         Ok(Summary {
             read,
+            skipped,
             refused: count(&counts.refused),
             events_emitted: count(&counts.emitted),
             events_acked: count(&counts.acked),
@@ -192,7 +210,7 @@ impl Sensor {
     pub async fn run_until(
         self,
         interfaces: Vec<Source>,
-        (files, speed): (Vec<PathBuf>, Speed),
+        captures: Captures,
         logs: Vec<SourceConfig>,
         signal: impl Future<Output = ()>,
     ) -> anyhow::Result<()> {
@@ -206,16 +224,20 @@ impl Sensor {
             let (ward, spool) = (ward.clone(), spool.clone());
             reading.spawn_blocking(move || read_interface(&ward, spool, &source));
         }
-        for source in logs {
+        if !(logs.is_empty() && imports.is_empty() && captures.files.is_empty()) {
+            let _ = tokio::time::timeout(GUESTS_WITHIN, spool.knows_guests()).await;
+        }
+        for logs in Logs::of(logs) {
             let (ward, spool) = (ward.clone(), spool.clone());
-            reading.spawn_blocking(move || follow_logs(&ward, &spool, &source));
+            reading.spawn_blocking(move || follow_logs(&ward, &spool, logs));
         }
         let (reader, intake) = (ward.clone(), spool.clone());
         reading.spawn_blocking(move || {
             for import in imports {
-                give_up(reader.import(import, &intake), "cannot import a capture")?;
+                let imported = reader.import(import, Speed::Max, &intake);
+                give_up(imported.map(drop), "cannot import a capture")?;
             }
-            let read = read_files(&reader, &intake, &files, speed);
+            let read = read_files(&reader, &intake, &captures);
             // What is no capture was logged, and the rest is on its way.
             read.map(drop)
                 .or_else(|cause| if is_of_the_spool(&cause) { Err(cause) } else { Ok(()) })
@@ -239,23 +261,34 @@ impl Sensor {
     }
 }
 
-/// Reads files in their order. One that is no capture is passed over and told of at the end.
-fn read_files(ward: &Ward, spool: &Spool, files: &[PathBuf], speed: Speed) -> anyhow::Result<Read> {
-    let (mut all, mut failed) = (Read::default(), None);
-    for path in files {
+/// Reads one file; `None` if its content was read before. A pipe cannot be recognised.
+fn read_file(
+    ward: &Ward,
+    spool: &Spool,
+    path: &Path,
+    &Captures { speed, again, .. }: &Captures,
+) -> anyhow::Result<Option<Read>> {
+    if !again && path.is_file() {
+        return Ok(ward.import(Import::open(path)?, speed, spool)?);
+    }
+    let open = File::open(path).with_context(|| format!("{}: cannot be read", path.display()))?;
+    let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
+    let kind = Kind::File { path: path.to_owned(), speed };
+    let source = Source { name, kind, open: OwnedFd::from(open) };
+    let (losses, stop) = (Arc::clone(&ward.losses), Arc::clone(&ward.stop));
+    Ok(Some(ward.read(&source, &mut Intake::new(spool.clone(), true, losses, stop))?))
+}
+
+/// Reads files in their order, and counts the skipped ones. One that is no capture is passed over and told of at the end.
+fn read_files(ward: &Ward, spool: &Spool, captures: &Captures) -> anyhow::Result<(Read, u64)> {
+    let (mut all, mut skipped, mut failed) = (Read::default(), 0, None);
+    for path in &captures.files {
         if ward.stop.load(Ordering::Acquire) {
             break;
         }
-        let open = File::open(path).with_context(|| format!("{}: cannot be read", path.display()));
-        let read = open.and_then(|open| {
-            let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
-            let kind = Kind::File { path: path.clone(), speed };
-            let source = Source { name, kind, open: OwnedFd::from(open) };
-            let (losses, stop) = (Arc::clone(&ward.losses), Arc::clone(&ward.stop));
-            Ok(ward.read(&source, &mut Intake::new(spool.clone(), true, losses, stop))?)
-        });
-        match read {
-            Ok(read) => all += read,
+        match read_file(ward, spool, path, captures) {
+            Ok(Some(read)) => all += read,
+            Ok(None) => skipped += 1,
             Err(cause) if is_of_the_spool(&cause) => return Err(cause),
             Err(cause) => {
                 tracing::error!(cause = format!("{cause:#}"), "passed over");
@@ -264,7 +297,7 @@ fn read_files(ward: &Ward, spool: &Spool, files: &[PathBuf], speed: Speed) -> an
         }
     }
     tracing::info!(frames = all.frames, events = all.events, "the captures are read");
-    failed.map_or(Ok(all), Err)
+    failed.map_or(Ok((all, skipped)), Err)
 }
 
 fn read_interface(ward: &Ward, spool: Spool, source: &Source) -> anyhow::Result<()> {
@@ -277,9 +310,9 @@ fn read_interface(ward: &Ward, spool: Spool, source: &Source) -> anyhow::Result<
     give_up(read.map(drop), "an interface is not read any more")
 }
 
-fn follow_logs(ward: &Ward, spool: &Spool, source: &SourceConfig) -> anyhow::Result<()> {
+fn follow_logs(ward: &Ward, spool: &Spool, logs: Logs) -> anyhow::Result<()> {
     let (losses, stop) = (Arc::clone(&ward.losses), Arc::clone(&ward.stop));
-    let followed = ward.follow(source, spool, Intake::new(spool.clone(), true, losses, stop));
+    let followed = ward.follow(logs, spool, Intake::new(spool.clone(), true, losses, stop));
     give_up(followed, "logs are not followed any more")
 }
 

@@ -19,6 +19,7 @@ use wardmesh_common::wire::frame::HEADER_LENGTH;
 use crate::batch::Archive;
 use crate::ledger::Ledger;
 
+mod guests;
 mod store;
 pub mod table;
 mod writer;
@@ -26,6 +27,7 @@ mod writer;
 use store::Store;
 pub use store::{Held, SpoolStatus};
 use table::Disk;
+pub use table::frame_bytes_within;
 pub use writer::marks::{Mark, MarkKept};
 use writer::{Order, Writer};
 
@@ -136,6 +138,7 @@ pub struct Spool {
     counts: Arc<SpoolCounts>,
     durable: watch::Receiver<Durable>,
     space: Volume,
+    guests: watch::Sender<guests::Guests>,
 }
 
 /// The spool's writer and its orders.
@@ -179,7 +182,7 @@ pub struct Epochs {
 }
 
 impl Spool {
-    /// Opens the spool in `folder`, begins a new epoch, and starts its writer thread.
+    /// Opens the spool in `folder` for `budget` bytes of frames, begins a new epoch, and starts its writer thread.
     ///
     /// A spool that cannot be opened or fails its check is set aside and a new one begun.
     ///
@@ -228,7 +231,9 @@ impl Spool {
         writer.catch_up()?;
         let space = Arc::clone(&writer.space);
         let (orders, queue) = mpsc::sync_channel(ORDERS_MAX);
-        let spool = Self { orders, store, budget, counts, durable, space };
+        let guests = watch::Sender::default();
+        let spool = Self { orders, store, budget, counts, durable, space, guests };
+        spool.load_guests()?;
         Ok((spool, Desk { writer, orders: queue }))
     }
 
@@ -250,6 +255,7 @@ impl Spool {
     /// # Errors
     /// [`SpoolError::Closed`] where the writer has ended.
     pub fn offer(&self, archive: Archive) -> Result<Answer, SpoolError> {
+        let archive = self.without_guests_names(archive);
         let (done, answer) = oneshot::channel();
         self.counts.queued.fetch_add(held_bytes(archive.bytes.len()), Ordering::AcqRel);
         self.orders.send(Order::Hold { archive, done }).map_err(|_| SpoolError::Closed)?;

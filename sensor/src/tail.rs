@@ -65,6 +65,14 @@ struct Read {
     turn: u64,
 }
 
+/// The read position in a mark; `None` for another kind of mark.
+fn position((log, value): &MarkKept) -> Option<(LogId, Read)> {
+    let (offset, turn) = value.split_at_checked(8)?;
+    let number = |bytes: &[u8]| Some(u64::from_le_bytes(bytes.try_into().ok()?));
+    let read = Read { offset: number(offset)?, turn: number(turn)? };
+    Some((LogId::try_from(log.as_slice()).ok()?, read))
+}
+
 /// Detects changes to a file: inode, length, and modification time in seconds and nanoseconds.
 type Stamp = (u64, u64, i64, i64);
 
@@ -79,6 +87,8 @@ pub struct Tail {
     name: Vec<u8>,
     /// Read positions that are stored in the spool.
     kept: BTreeMap<LogId, Read>,
+    /// The offsets up to which other sources, present or former, have read logs.
+    inherited: BTreeMap<LogId, u64>,
     /// Newer read positions that are not stored yet.
     ahead: BTreeMap<LogId, Read>,
     turn: u64,
@@ -115,13 +125,7 @@ impl Tail {
     /// names.
     #[must_use]
     pub fn new(place: Place, name: Vec<u8>, marks: &[MarkKept]) -> Self {
-        let read = |(log, value): &MarkKept| {
-            let (offset, turn) = value.split_at_checked(8)?;
-            let number = |bytes: &[u8]| Some(u64::from_le_bytes(bytes.try_into().ok()?));
-            let read = Read { offset: number(offset)?, turn: number(turn)? };
-            Some((LogId::try_from(log.as_slice()).ok()?, read))
-        };
-        let kept: BTreeMap<_, _> = marks.iter().filter_map(read).collect();
+        let kept: BTreeMap<_, _> = marks.iter().filter_map(position).collect();
         let begin = marks.iter().find(|(name, _)| name == BEGIN);
         let begin = begin.and_then(|(_, value)| Begin::read(value));
         let begin = begin.map_or_else(|| (Begin::now(), false), |begin| (begin, true));
@@ -132,6 +136,7 @@ impl Tail {
             place,
             name,
             kept,
+            inherited: BTreeMap::new(),
             ahead,
             turn,
             begin,
@@ -150,6 +155,14 @@ impl Tail {
                     .map(|(_, ids)| ids.clone())
                     .unwrap_or_default(),
             ),
+        }
+    }
+
+    /// Skips the lines that other sources' `marks` cover, so that a new path or pattern reads none again.
+    pub(crate) fn inherit(&mut self, marks: &[MarkKept]) {
+        for (log, read) in marks.iter().filter_map(position) {
+            let known = self.inherited.entry(log).or_default();
+            *known = read.offset.max(*known);
         }
     }
 
@@ -201,7 +214,8 @@ impl Tail {
     }
 
     fn offset(&self, log: &LogId) -> Option<u64> {
-        self.ahead.get(log).or_else(|| self.kept.get(log)).map(|read| read.offset)
+        let own = self.ahead.get(log).or_else(|| self.kept.get(log)).map(|read| read.offset);
+        own.max(self.inherited.get(log).copied())
     }
 
     fn read(&mut self, id: LogId, now: Instant) -> Option<Piece> {

@@ -5,8 +5,8 @@
 //! ```
 //!
 //! A reader parses untrusted input, so it holds no private key and is confined to its [`Source`].
-//! The sensor validates every message from it. If a reader of a live source crashes, it is
-//! restarted; a capture file that crashes its reader is abandoned. Other readers are unaffected.
+//! The sensor validates every message from it. If a reader of a live source crashes or falls
+//! silent, it is restarted; a capture file that crashes its reader is abandoned. Other readers are unaffected.
 //!
 //! In `worker/`, `child.rs` is the reader process's entry point and `talk.rs` the protocol between
 //! the processes. `follow.rs` and `leases.rs` handle logs, `import.rs` spools a capture exactly
@@ -44,6 +44,7 @@ mod talk;
 mod tests;
 
 pub use child::read;
+pub(crate) use follow::Logs;
 pub(crate) use import::Import;
 pub(crate) use talk::Kind;
 use talk::{Assignment, Message};
@@ -56,6 +57,9 @@ const RESTART_DELAY: Duration = Duration::from_millis(500);
 
 /// How often the sensor checks for a stop request or a reader's exit.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// A live source's reader that sends nothing for this long is replaced.
+const SILENCE_MAX: Duration = Duration::from_secs(30);
 
 const NETFLOW_BUFFER_BYTES: usize = 16 << 20;
 
@@ -202,6 +206,8 @@ impl Ward {
 
     fn start(&self, source: &Source) -> io::Result<(Child, UnixStream)> {
         let (ours, theirs) = UnixStream::pair()?;
+        // A reader may stall in the middle of a message.
+        ours.set_read_timeout(Some(SILENCE_MAX))?;
         // Start this program again with the arguments that precede the subcommand, because they
         // select the sensor role of the `wardmesh` binary.
         let is_command = |argument: &std::ffi::OsString| argument == "run" || argument == "replay";
@@ -231,7 +237,7 @@ impl Ward {
     }
 
     /// Handles a reader's messages until its final one, and returns its totals. Returns `None` if
-    /// the reader disconnected early or sent an invalid message, and an error if it reported a
+    /// the reader disconnected early, fell silent or sent an invalid message, and an error if it reported a
     /// failure or the spool failed.
     fn listen(
         &self,
@@ -240,6 +246,9 @@ impl Ward {
         intake: &mut impl Outlet<Error = SpoolError>,
     ) -> Result<Option<Read>, WorkerError> {
         let mut told = false;
+        let is_live = matches!(source.kind, Kind::Interface(_) | Kind::Netflow(_));
+        // Summed from the waits, so that a pause of the whole machine is no silence.
+        let mut silence = Duration::ZERO;
         loop {
             if self.is_stopped() && !std::mem::replace(&mut told, true) {
                 // Closing this direction asks the reader to flush and exit.
@@ -247,9 +256,16 @@ impl Ward {
             }
             self.correlate(source, intake, &hub::Input::Nothing)?;
             if !is_readable(stream) {
+                silence += POLL_INTERVAL;
+                if is_live && silence >= SILENCE_MAX {
+                    tracing::error!(source = source.name, "a reader has stalled");
+                    return Ok(None);
+                }
                 continue;
             }
+            silence = Duration::ZERO;
             match talk::receive(stream, self.sensor) {
+                Ok(Some(Message::Alive)) => {}
                 Ok(Some(Message::Archive(archive))) => intake.take(archive)?,
                 Ok(Some(Message::Clues(clues))) => {
                     self.correlate(source, intake, &hub::Input::Clues(clues))?;

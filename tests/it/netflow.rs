@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 use wardmesh_cli::local::Child;
 
-use crate::harness::{PROGRAM, Site, World, left_out, scenario, wait_until};
+use crate::harness::{NODES, PROGRAM, Site, World, left_out, scenario, wait_until};
 
 /// Packets to and from the server, by client, server and TCP port.
 fn totals(events: &[Value]) -> BTreeMap<String, [u64; 2]> {
@@ -86,4 +86,77 @@ fn an_unlisted_exporter_is_named_in_the_log() {
         let log = fs::read_to_string(sensor.log()).unwrap();
         log.lines().any(|line| line.contains("not in 'exporters'") && line.contains("127.0.0.2"))
     });
+}
+
+/// A version 5 export of 30 connections that differ from those of every other `number`.
+fn export(number: u32) -> Vec<u8> {
+    let seconds = (wardmesh_common::clock::now().as_millis() / 1_000) as u32;
+    let header = [5 << 16 | 30, 60_000, seconds, 0, number * 30, 0];
+    let records = (number * 30..number * 30 + 30).flat_map(|flow| {
+        let noise = flow.wrapping_mul(2_654_435_761);
+        let (client, ports) =
+            (0x0a00_0100 + flow % 200, (20_000 + flow % 40_000) << 16 | (1 + noise % 9_000));
+        [
+            client,
+            0x0a00_0200 + (noise >> 26),
+            0,
+            0,
+            5,
+            500 + noise % 50_000,
+            1_000,
+            2_000,
+            ports,
+            0x001b_0600,
+            0,
+            0,
+        ]
+    });
+    header.into_iter().chain(records).flat_map(u32::to_be_bytes).collect()
+}
+
+#[test]
+fn events_that_a_full_spool_refused_are_a_fault_and_a_finding() {
+    let mut world = World::found_small();
+    let site = world.site(&scenario("a", 18, 1, 1));
+    let mut config: toml::Table = fs::read_to_string(&site.files.config).unwrap().parse().unwrap();
+    config["spool"].as_table_mut().unwrap().insert("budget_bytes".to_owned(), (2 << 20).into());
+    fs::write(&site.files.config, config.to_string()).unwrap();
+    let (_sensor, address) = collector(&world, &site);
+    (0..NODES).for_each(|node| world.kill(node));
+    let (exporter, mut numbers) = (UdpSocket::bind("127.0.0.1:0").unwrap(), 0..);
+    wait_until("the spool is full", || {
+        numbers
+            .by_ref()
+            .take(40)
+            .for_each(|number| _ = exporter.send_to(&export(number), &address).unwrap());
+        fs::read_to_string(&site.files.ledger).unwrap().contains("dropped")
+    });
+    (0..NODES).for_each(|node| world.start(node));
+    wait_until("the fault", || {
+        let faults = world.try_get(0, "/api/v1/faults", &[]).unwrap_or_default();
+        faults["faults"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .any(|one| one["check"] == "spool" && one["failed"] == true)
+    });
+    let finding =
+        world.get(0, "/api/v1/findings", &[("rule", "sensor-disk-full")])["data"][0].take();
+    assert!(finding["title"].as_str().unwrap().contains(" events from 20"), "{finding}");
+}
+
+#[test]
+fn a_stalled_reader_is_replaced() {
+    let world = World::found_small();
+    let site = world.site(&scenario("a", 18, 1, 1));
+    let (sensor, address) = collector(&world, &site);
+    let readers = || {
+        Command::new("pgrep").args(["--parent", &sensor.id().to_string()]).output().unwrap().stdout
+    };
+    wait_until("the reader", || !readers().is_empty());
+    let stalled = String::from_utf8(readers()).unwrap();
+    assert!(Command::new("kill").args(["-STOP", stalled.trim()]).status().unwrap().success());
+    UdpSocket::bind("127.0.0.1:0").unwrap().send_to(&export(1), address).unwrap();
+    wait_until("the stall", || fs::read_to_string(sensor.log()).unwrap().contains("has stalled"));
+    wait_until("the connections", || totals(&world.events(0, site.files.sensor).0).len() == 30);
 }

@@ -71,6 +71,7 @@ fn a_cluster_is_founded_and_asked_from_elsewhere() {
     let http = config["http"].as_table_mut().unwrap();
     http.insert("tls".to_owned(), toml::Table::from_iter(files).into());
     http.insert("admin_token".to_owned(), path("admin").into());
+    http.remove("trust_loopback");
     std::fs::write(&node.config, config.to_string()).unwrap();
     let port = node.http_address.rsplit(':').next().unwrap().to_owned();
     let data = node.data.clone();

@@ -19,6 +19,7 @@ mod access;
 mod browser;
 mod clocks;
 mod first_steps;
+mod keeping;
 mod lost_machine;
 mod repairs;
 mod settings;

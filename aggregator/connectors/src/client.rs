@@ -156,6 +156,9 @@ impl Client {
         let login = take_login(&mut url).map(|login| Credential::basic(&login));
         let secret = if secret.is_some() { secret } else { read(&settings.secret_file)? };
         let credential = secret.map(|secret| Credential::of(settings, secret)).or(login);
+        if credential.is_some() || settings.url_file.is_some() {
+            crate::outbound::check_encrypted(&url)?;
+        }
         let (accept, timeout) = match settings.source {
             Source::NetBox | Source::List => ("*/*", TIMEOUT),
             Source::Taxii => ("application/taxii+json;version=2.1", TIMEOUT),

@@ -164,6 +164,14 @@ pub fn is_loopback(url: &Url) -> bool {
     }
 }
 
+/// Fails if a secret for this URL would travel in clear to another machine.
+pub(crate) fn check_encrypted(url: &Url) -> Result<(), String> {
+    match url.scheme() == "http" && !is_loopback(url) {
+        true => Err(format!("no secret is sent in clear to {}: use https://", host_of(url))),
+        false => Ok(()),
+    }
+}
+
 /// An error without the URL, a secret or the server's text.
 pub(crate) fn describe(cause: ureq::Error) -> String {
     match cause {

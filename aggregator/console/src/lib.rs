@@ -23,6 +23,7 @@ mod assets;
 pub mod boxed;
 pub mod device_columns;
 mod digest;
+mod direction;
 pub mod doctor;
 pub mod enrolment;
 mod export;

@@ -219,8 +219,10 @@ impl Page {
 
     /// The whole document around `body`.
     pub(crate) fn render(&self, heading: impl Into<Heading>, body: Html) -> Reply {
-        Ok(response::Html(layout::frame(self, &heading.into(), &body).into_string())
-            .into_response())
+        Ok(response::Html(crate::direction::isolated(
+            layout::frame(self, &heading.into(), &body).into_string(),
+        ))
+        .into_response())
     }
 
     /// Like [`Self::done`], with the API's own words and an offer to undo, if it has them.

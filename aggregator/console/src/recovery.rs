@@ -48,7 +48,7 @@ pub(crate) async fn recover(State(views): State<Router>, request: Request, next:
         Ok(page) => layout::frame(&page, &failure.title().into(), &body),
         Err(_) => layout::bare(failure.title(), &body),
     };
-    (failure.status, Html(document.into_string())).into_response()
+    (failure.status, Html(crate::direction::isolated(document.into_string()))).into_response()
 }
 
 async fn origin_view(
@@ -57,11 +57,13 @@ async fn origin_view(
     form: &Form,
     failure: &Failure,
 ) -> Option<Response> {
-    let is_secret = |name: &str| {
-        ["secret", "password", "token", "recipient"].iter().any(|word| name.contains(word))
+    // Anything but a public key in a key's field may be a secret in the wrong place.
+    let is_secret = |name: &str, value: &str| {
+        ["secret", "password", "token"].iter().any(|word| name.contains(word))
+            || name == "recipient" && !value.trim_start().starts_with("age1")
+            || has_private_key(value)
     };
-    let fields: Vec<_> =
-        form.pairs().filter(|(name, value)| !is_secret(name) && !has_private_key(value)).collect();
+    let fields: Vec<_> = form.pairs().filter(|(name, value)| !is_secret(name, value)).collect();
     let input = json!({ "action": parts.uri.path(), "fields": fields });
     let request = Request::get(form.origin().to_string())
         .extension(parts.extensions.get::<Visitor>()?.clone())

@@ -110,5 +110,5 @@ pub(crate) fn file(title: &str, scope: &str, as_of: &Value, body: &Html) -> Stri
             }
         }
     };
-    document.into_string()
+    crate::direction::isolated(document.into_string())
 }

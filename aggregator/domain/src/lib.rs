@@ -69,5 +69,6 @@ pub mod documents;
 pub mod look_alikes;
 pub mod packs;
 pub mod profiling;
+pub mod revocations;
 pub mod state;
 pub mod uses;

@@ -26,6 +26,7 @@ use wardmesh_raft::consensus::{Compaction, Consensus, Settings, Timing};
 use wardmesh_raft::snapshot::Snapshots;
 use wardmesh_raft::types::Member;
 use wardmesh_store::Store;
+use wardmesh_store::audit::AuditFiles;
 use wardmesh_store::rollups::{DAY, Retention, Rollups};
 
 use crate::backend::NodeBackend;
@@ -159,7 +160,13 @@ impl Aggregator {
         let upkeep = shared.clone();
         let secrets =
             crate::tasks::check_secrets::run(leader.node.clone(), leader.environment.clone());
+        let audit = backfill::AuditKeeper {
+            replica: Arc::clone(&replica),
+            consensus: Arc::clone(&consensus),
+            retention: DAY * config.retention.audit_days.get().into(),
+        };
         let mut tasks = vec![
+            tokio::spawn(until_stopped(stopping.clone(), audit.run())),
             tokio::spawn(until_stopped(stopping.clone(), secrets)),
             tokio::spawn(leader.run(stopping.clone())),
             tokio::spawn(until_stopped(
@@ -277,7 +284,7 @@ fn with_authentication(
     sign_in: SignInSettings,
     metrics: &Metrics,
 ) -> anyhow::Result<NodeBackend> {
-    if sign_in.trusts_loopback(http.admin_token.is_some()) {
+    if sign_in.trusts_loopback(|| false) {
         metrics.trusts_loopback();
         tracing::warn!(
             "http.trust_loopback is on: requests from this host, including those through a local \
@@ -317,6 +324,9 @@ async fn open_store(
             let opened = Rollups::open(&folder, Some(Arc::clone(&space)));
             store.keep_rollups(Arc::new(opened.with_context(|| folder.display().to_string())?));
         }
+        store.keep_audit(
+            AuditFiles::open(&data.join(AuditFiles::FOLDER)).context(AuditFiles::FOLDER)?,
+        );
         store.watch(space);
         Ok(Arc::new(store))
     };

@@ -23,9 +23,15 @@ use wardmesh_raft::state_machine::Frozen;
 use wardmesh_raft::types::{Member, Snapshot, SnapshotMeta};
 use wardmesh_store::StoreError;
 use wardmesh_store::archive::ArchiveBackup;
+use wardmesh_store::audit::{AuditBundle, AuditFiles};
 use wardmesh_store::rollups::{Bundle, Rollups};
 
 use crate::replica::{Replica, Rows};
+
+pub mod revocations;
+mod side_files;
+
+pub use side_files::SideFile;
 
 /// The file name prefix of a restored backup in a data directory. The new cluster's ID follows it.
 const RESTORED: &str = "restored-";
@@ -69,6 +75,8 @@ pub struct Contents {
     pub devices: usize,
     /// The number of findings that are neither resolved nor suppressed.
     pub findings_open: usize,
+    /// The number of audit entries that are older than those in the snapshot.
+    pub older_audit_entries: u64,
     /// The file's size in bytes.
     pub bytes: u64,
 }
@@ -100,6 +108,10 @@ pub fn check_stream(from: impl io::Read) -> io::Result<u64> {
 /// metadata.
 pub fn examine(file: &Path) -> io::Result<Contents> {
     let (meta, state) = read(file)?;
+    describe(file, &meta, &state)
+}
+
+fn describe(file: &Path, meta: &SnapshotMeta, state: &State) -> io::Result<Contents> {
     let members = meta.last_membership.nodes().map(|(id, member)| format!("{id} {member}"));
     Ok(Contents {
         cluster: state.cluster().unwrap_or_default().to_string(),
@@ -113,48 +125,9 @@ pub fn examine(file: &Path) -> io::Result<Contents> {
         sensors: state.sensor_count(),
         devices: state.device_count(),
         findings_open: state.pending_finding_count(),
+        older_audit_entries: state.retained_audit_entries().start,
         bytes: fs::metadata(file)?.len(),
     })
-}
-
-/// The file beside a backup that holds its traffic rollups, if they were saved.
-#[must_use]
-pub fn rollups_path(file: &Path) -> PathBuf {
-    beside(file, ".rollups")
-}
-
-/// Verifies a backup's rollups file, and returns its cluster's ID. Blocking.
-///
-/// # Errors
-/// An I/O error; `InvalidData` if the file is damaged.
-pub(crate) fn check_rollups(file: &Path) -> io::Result<ClusterId> {
-    Bundle::check(file)
-}
-
-/// Like `check_rollups`, for rollups that are still arriving.
-///
-/// # Errors
-/// As for `check_rollups`.
-pub fn check_rollups_stream(from: impl io::Read) -> io::Result<ClusterId> {
-    Bundle::check_stream(from)
-}
-
-/// Whether a backup has rollups beside it. Blocking.
-///
-/// # Errors
-/// `InvalidData` if the rollups are unreadable, damaged or belong to another cluster.
-pub fn has_rollups(file: &Path, contents: &Contents) -> io::Result<bool> {
-    let path = rollups_path(file);
-    let fault = match check_rollups(&path) {
-        Ok(cluster) if cluster.to_string() == contents.cluster => return Ok(true),
-        Err(cause) if cause.kind() == io::ErrorKind::NotFound => return Ok(false),
-        Ok(cluster) => format!("the rollups are of another cluster, {cluster}"),
-        Err(cause) => cause.to_string(),
-    };
-    Err(io::Error::new(
-        io::ErrorKind::InvalidData,
-        format!("{fault}; move {} away to go on without traffic history", path.display()),
-    ))
 }
 
 fn read(file: &Path) -> io::Result<(SnapshotMeta, State)> {
@@ -185,6 +158,8 @@ pub fn recover(data: &Path, file: &Path) -> io::Result<Contents> {
     let replica = Arc::new(Replica::new(Arc::new(DiscardRows)));
     let recovered = salvage(data, &drafts, replica).and_then(|salvaged| {
         let contents = examine(salvaged.path())?;
+        let cluster = contents.cluster.parse().map_err(io::Error::other)?;
+        side_files::recover(data, file, cluster, contents.older_audit_entries)?;
         copy_private(salvaged.path(), file)?;
         Ok(contents)
     });
@@ -231,30 +206,50 @@ fn publish(draft: &Path, to: &Path) -> io::Result<()> {
     File::open(to.parent().unwrap_or(&to))?.sync_all()
 }
 
+/// The outcome of [`restore()`].
+#[derive(Debug)]
+pub struct Restored {
+    /// The backup's summary.
+    pub contents: Contents,
+    /// The new cluster's ID.
+    pub cluster: ClusterId,
+    /// One line for each revocation that is carried over, and for each part that is missing.
+    pub notes: Vec<String>,
+}
+
 /// Places a backup in a data directory that belongs to no cluster, for the next node that starts
-/// there. Returns the backup's summary and the new cluster's ID. Blocking.
+/// there. `origin` is the backup as it is stored, and `file` the same or a decrypted copy. Blocking.
 ///
 /// # Errors
-/// Those of [`examine`] and [`has_rollups`], or an I/O error. `AlreadyExists` if the directory
+/// Those of [`examine`] and [`SideFile::is_beside`], or an I/O error. `AlreadyExists` if the directory
 /// belongs to a cluster or a removed node, or already holds a restored backup. With `archive`, a folder
 /// of archive backups, also those of [`open_archive`], damage in a needed file, and `AlreadyExists` if
 /// the directory has an archive.
 pub fn restore(
-    file: &Path,
+    (file, origin): (&Path, &Path),
     data: &Path,
     archive: Option<&Path>,
-) -> io::Result<(Contents, ClusterId)> {
-    let contents = examine(file)?;
+) -> io::Result<Restored> {
+    let (meta, mut state) = read(file)?;
+    let contents = describe(file, &meta, &state)?;
     let archive = archive.map(|root| open_archive(root, &contents)).transpose()?;
-    let with_rollups = has_rollups(file, &contents)?;
+    let with_rollups = SideFile::Rollups.is_beside(file, &contents)?;
+    let with_audit = SideFile::Audit.is_beside(file, &contents)?;
     fs::create_dir_all(data)?;
     restore::check_vacant(data)?;
     if let Some((earlier, _)) = restored(data)? {
         let what = format!("{} is there already: start the node, or remove it", earlier.display());
         return Err(io::Error::new(io::ErrorKind::AlreadyExists, what));
     }
+    let mut notes = revocations::collect(&mut state, origin, data)?;
+    if with_audit {
+        let folder = data.join(AuditFiles::FOLDER);
+        AuditBundle::unpack(&SideFile::Audit.path(file), &folder, contents.older_audit_entries)?;
+    } else if let count @ 1.. = contents.older_audit_entries {
+        notes.push(format!("the backup lacks the {count} oldest audit entries"));
+    }
     let cluster = place(file, data, contents.index, with_rollups, archive.as_ref())?;
-    Ok((contents, cluster))
+    Ok(Restored { contents, cluster, notes })
 }
 
 /// Puts a checked backup into a vacant data directory, and returns the new cluster's ID.
@@ -279,7 +274,7 @@ fn place(
     let draft = draft_copy(file, &data.join("restored"))?;
     if with_rollups {
         let rollups = data.join(Rollups::FOLDER);
-        Bundle::unpack(&rollups_path(file), &rollups, index.saturating_add(LEAP))?;
+        Bundle::unpack(&SideFile::Rollups.path(file), &rollups, index.saturating_add(LEAP))?;
     }
     if let Some(archive) = archive {
         restore_archive(archive, index, &folder)?;
@@ -388,7 +383,7 @@ fn take_up_changed(
     change: &dyn Fn(&mut State),
 ) -> io::Result<()> {
     let Some((path, cluster)) = restored(data)? else { return Ok(()) };
-    let (meta, state) = read(&path)?;
+    let (meta, mut state) = read(&path)?;
     if state.retired(node).is_some() {
         let what = format!(
             "node {node} was removed from the cluster that {} is of: give this node another id",
@@ -397,6 +392,7 @@ fn take_up_changed(
         return Err(io::Error::new(io::ErrorKind::InvalidInput, what));
     }
     let (from, index) = (state.applied(), state.applied().saturating_add(LEAP));
+    revocations::carry_over(data, &mut state)?;
     let mut state = state.refounded(cluster, index);
     // Change the state after `refounded`, so that the first digest equals the backup's and the next
     // one includes the changes.
@@ -407,6 +403,7 @@ fn take_up_changed(
     // and discard the votes and entries that the node had acknowledged since.
     fs::remove_file(&path)?;
     File::open(data)?.sync_all()?;
+    revocations::finish(data)?;
     tracing::info!(%cluster, from, index, "a new cluster begins with a backup: others join it empty");
     Ok(())
 }
@@ -474,7 +471,7 @@ mod tests {
             assert!(check(&file).is_err() && examine(&file).is_err(), "byte {at}");
         }
         fs::write(&file, &whole[..whole.len() / 2]).unwrap();
-        assert!(restore(&file, &folder.path().join("new"), None).is_err());
+        assert!(restore((&file, &file), &folder.path().join("new"), None).is_err());
         assert!(!folder.path().join("new").exists(), "nothing was begun");
     }
 
@@ -483,9 +480,9 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let (file, fleet) = backup(&folder);
         let data = folder.path().join("new");
-        let (contents, cluster) = restore(&file, &data, None).unwrap();
+        let Restored { contents, cluster, .. } = restore((&file, &file), &data, None).unwrap();
         assert_ne!(contents.cluster, cluster.to_string());
-        let again = restore(&file, &data, None).unwrap_err().to_string();
+        let again = restore((&file, &file), &data, None).unwrap_err().to_string();
         assert!(again.contains("is there already"), "{again}");
         take_up(&data, (1, member("new"))).unwrap();
         take_up(&data, (1, member("new"))).unwrap();
@@ -496,7 +493,7 @@ mod tests {
         assert_eq!((state.cluster(), state.applied()), (Some(cluster), contents.index + LEAP));
         assert_eq!(format!("{:016x}", state.digest().value), contents.digest);
         assert_eq!(state.device_count(), fleet.state.device_count());
-        let taken = restore(&file, &data, None).unwrap_err().to_string();
+        let taken = restore((&file, &file), &data, None).unwrap_err().to_string();
         assert!(taken.contains(&format!("belongs to cluster {cluster}")), "{taken}");
     }
 
@@ -529,7 +526,7 @@ mod tests {
         let snapshots = Snapshots::open(&folder.path().join("later")).unwrap();
         let later = snapshots.write(&meta, &FrozenState(fleet.state.picture())).unwrap();
         let data = folder.path().join("new");
-        restore(later.snapshot.path(), &data, None).unwrap();
+        restore((later.snapshot.path(), later.snapshot.path()), &data, None).unwrap();
         let refused = take_up(&data, (3, member("back"))).unwrap_err().to_string();
         assert!(refused.contains("give this node another id"), "{refused}");
         take_up(&data, (4, member("fresh"))).unwrap();

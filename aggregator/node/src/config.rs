@@ -133,12 +133,14 @@ impl Default for MetricsConfig {
     }
 }
 
-/// The `[retention]` section: limits on the event archive and the Raft log.
+/// The `[retention]` section: limits on the event archive, the audit log and the Raft log.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RetentionConfig {
     /// Size of the event archive. The oldest files are deleted first. Default: 64 GiB.
     pub archive_bytes: u64,
+    /// Days for which audit entries are kept. Default: `2192`, which is six years.
+    pub audit_days: std::num::NonZeroU16,
     /// Log entries between snapshots. Default: `20000`.
     pub snapshot_entries: u64,
     /// Log that is kept for a lagging follower, which needs a snapshot once it is further behind. Default: 2 GiB.
@@ -149,6 +151,7 @@ impl Default for RetentionConfig {
     fn default() -> Self {
         Self {
             archive_bytes: 64 * 1024 * 1024 * 1024,
+            audit_days: const { std::num::NonZeroU16::new(2_192).unwrap() },
             snapshot_entries: 20_000,
             laggard_bytes: 2 * 1024 * 1024 * 1024,
         }

@@ -11,6 +11,7 @@ use std::time::Instant;
 
 use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 use wardmesh_analysis::device_journal::DeviceJournal;
+use wardmesh_common::guests::GuestNetworks;
 use wardmesh_common::id::{ClusterId, DeviceId, NodeId, SensorId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::tls::key::Fingerprint;
@@ -31,6 +32,7 @@ use wardmesh_raft::log_store::LogStore;
 use wardmesh_raft::rpc::{HistoryFile, HistoryName};
 use wardmesh_raft::state_machine::{Frozen, Machine};
 use wardmesh_store::archive::FileName;
+use wardmesh_store::audit::AuditFiles;
 use wardmesh_store::rollups::Rollups;
 use wardmesh_store::{DeviceResolver, Store};
 
@@ -39,6 +41,12 @@ use crate::ingest::Registry;
 /// The value of `HistoryName::first` that marks a peer's request for a rollup file. No archive file
 /// starts at this index, so earlier releases answer "not found".
 pub(crate) const ROLLUP_FILES: u64 = u64::MAX;
+
+/// The same for an audit file, whose first entry's number is in `HistoryName::through`.
+pub(crate) const AUDIT_FILES: u64 = u64::MAX - 1;
+
+/// In place of that number: asks for the numbers of all files, each as 8 little-endian bytes.
+pub(crate) const AUDIT_LISTING: u64 = u64::MAX;
 
 /// Receives applied batches with their rows, the index entries by which events are searched. A node
 /// uses its [`Store`]; simulations and recovery discard the rows.
@@ -94,6 +102,11 @@ pub trait Rows: Send + Sync + 'static {
     fn rollups(&self) -> Option<&Arc<Rollups>> {
         None
     }
+
+    /// The audit files, if any are kept.
+    fn audit(&self) -> Option<&AuditFiles> {
+        None
+    }
 }
 
 impl Rows for Store {
@@ -115,6 +128,10 @@ impl Rows for Store {
 
     fn rollups(&self) -> Option<&Arc<Rollups>> {
         Self::rollups(self)
+    }
+
+    fn audit(&self) -> Option<&AuditFiles> {
+        Self::audit(self)
     }
 }
 
@@ -211,6 +228,9 @@ impl<R: Rows> Machine for Replica<R> {
             self.store.commit(index, Vec::new());
             return Receipt::Done;
         };
+        if let Some(Err(cause)) = self.store.audit().map(|audit| audit.keep(&self.state())) {
+            tracing::warn!(%cause, "an audit file cannot be written; retrying at the next entry");
+        }
         let mut state = self.write();
         let effects = self.recording(&mut state, |state| state.apply(index, command));
         self.device_journal.touch(&effects.refaceted);
@@ -297,7 +317,7 @@ impl<R: Rows> Registry for Replica<R> {
     }
 
     fn refusal(&self, sensor: SensorId, key: Option<Fingerprint>) -> Option<(Reason, String)> {
-        self.state().sensor(sensor)?.refusal(key)
+        self.state().connection_refusal(sensor, key)
     }
 
     fn tenant(&self, sensor: SensorId) -> Option<TenantId> {
@@ -314,6 +334,12 @@ impl<R: Rows> Registry for Replica<R> {
         let state = self.state();
         let sensor = state.sensor(sensor).filter(|sensor| sensor.tenant == *tenant)?;
         Some(sensor.site.clone())
+    }
+
+    fn guests(&self, sensor: SensorId) -> Option<GuestNetworks> {
+        let state = self.state();
+        let sensor = state.sensor(sensor)?;
+        Some(state.guest_networks(&sensor.tenant, &sensor.site))
     }
 }
 
@@ -336,6 +362,13 @@ impl History for Replica {
     fn read(&self, file: HistoryName, offset: u64, length: usize) -> io::Result<Vec<u8>> {
         if let Some(rollups) = self.store.rollups().filter(|_| file.first == ROLLUP_FILES) {
             return rollups.read_file(file.through, offset, length);
+        }
+        if let Some(audit) = self.store.audit().filter(|_| file.first == AUDIT_FILES) {
+            if file.through != AUDIT_LISTING {
+                return audit.read_file(file.through, offset, length);
+            }
+            let numbers = audit.files_below(u64::MAX).into_iter().flat_map(u64::to_le_bytes);
+            return Ok(numbers.skip(offset as usize).take(length).collect());
         }
         let name = FileName { first: file.first, through: file.through };
         Ok(self.store.archive().read_file(name, offset, length)?)

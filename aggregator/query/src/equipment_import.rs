@@ -21,6 +21,7 @@ use wardmesh_analysis::cmms::units::Units;
 use wardmesh_analysis::files::Choices;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::id::TenantId;
+use wardmesh_common::wording::REMOVALS_ADVICE;
 use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{ListMapping, Unreadable};
 use wardmesh_domain::state::command::Action;
@@ -30,6 +31,11 @@ use wardmesh_domain::state::inventory::annotations::Values;
 use wardmesh_domain::state::inventory::assets::ASSETS_MAX;
 use wardmesh_domain::state::inventory::cmms::{ListChange, Lists};
 use wardmesh_domain::state::resources::documents::Change;
+
+mod parts;
+
+/// Entries that a refusal names.
+const NAMED_MAX: usize = 20;
 
 /// Result of a CMMS inventory import.
 #[derive(Debug, Serialize, ToSchema)]
@@ -55,9 +61,12 @@ pub struct ImportView {
     /// Number of rows whose tags or custom fields changed.
     #[serde(skip_serializing_if = "is_zero")]
     annotated: usize,
-    /// The entries that a connector keeps although they are not in the file.
+    /// The names of the entries that a connector keeps although they are not in the file.
     #[serde(skip)]
-    pub kept: usize,
+    pub kept: Vec<String>,
+    /// In a dry run: the import would stop without `allow_removals`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    needs_allow_removals: bool,
     /// Number of entries that are not in the file and are removed from the list.
     pub removed: usize,
     /// Asset tag, serial number or MAC address of each removed entry.
@@ -115,8 +124,10 @@ pub struct RowView {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Removals {
     All,
-    /// A tenth of the entries, and no whole field. A half-written export or a lost permission looks like more.
-    Few,
+    /// A tenth of the entries, and no whole field. More stops the import: a wrong file looks like that.
+    FewOrStop,
+    /// The same, but further entries are kept. A half-written export or a lost permission looks like that.
+    FewOrKeep,
     None,
 }
 
@@ -229,15 +240,21 @@ impl Request {
                 ],
             );
         }
+        let mut losses = Vec::new();
         if !lines.iter().any(Line::is_accepted) {
             layout.remarks.push("no row can be imported, so the list is unchanged".to_owned());
         } else if let fields @ [_, ..] = &emptied_fields(&lists, tenant, &self.list, &lines)[..] {
             let lost = format!("no row has a value for {} any more", fields.join(", "));
-            if removals != Removals::All {
-                let detail = format!(
-                    "{lost}, so nothing was changed; if that is intended, sync with --allow-removals"
-                );
-                return Err(Error::new(ErrorKind::Refused, detail));
+            let skips_column = self.choices.columns.iter().any(|(_, heading)| heading.is_empty());
+            match removals {
+                Removals::FewOrKeep | Removals::None => {
+                    let detail = format!(
+                        "{lost}, so nothing was changed; if that is intended, sync with --allow-removals"
+                    );
+                    return Err(Error::new(ErrorKind::Refused, detail));
+                }
+                Removals::FewOrStop if !skips_column => losses.push(lost.clone()),
+                Removals::FewOrStop | Removals::All => {}
             }
             layout.remarks.push(format!("{lost}: the import removes the stored values"));
         }
@@ -248,13 +265,31 @@ impl Request {
         let (annotated, values) = changed_values(&lines, |key| state().listed_values(key));
         let mut plan = Plan::new(&lists, tenant, &self.list, lines);
         let missing = plan.removed.len();
-        let may_remove = match removals {
-            Removals::All => true,
-            Removals::Few => missing <= ((missing + plan.updated + plan.unchanged) / 10).max(1),
-            Removals::None => false,
-        };
-        if !may_remove {
+        let stored_entries = missing + plan.updated + plan.unchanged;
+        let is_many = missing > (stored_entries / 10).max(1);
+        let mut kept = Vec::new();
+        if removals == Removals::None || removals == Removals::FewOrKeep && is_many {
+            kept = plan.removed_names(&lists, tenant, &self.list).collect();
             plan.removed.clear();
+        } else if removals == Removals::FewOrStop && is_many {
+            let names =
+                Vec::from_iter(plan.removed_names(&lists, tenant, &self.list).take(NAMED_MAX));
+            let more = match missing - names.len() {
+                0 => String::new(),
+                count => format!(" and {count} more"),
+            };
+            losses.push(format!(
+                "the file lacks {missing} of its {stored_entries} entries ({}{more})",
+                names.join(", ")
+            ));
+        }
+        if !losses.is_empty() && !self.dry_run {
+            let detail = format!(
+                "The list '{}' is unchanged, because {}. {REMOVALS_ADVICE}",
+                self.list,
+                losses.join(", and ")
+            );
+            return Err(Error::new(ErrorKind::Refused, detail));
         }
         // The entries keep their own times for as long as their list is unchanged.
         if plan.added + plan.updated + plan.removed.len() > 0 {
@@ -283,7 +318,8 @@ impl Request {
             updated: plan.updated,
             unchanged: plan.unchanged,
             annotated,
-            kept: missing - plan.removed.len(),
+            kept,
+            needs_allow_removals: !losses.is_empty(),
             removed: plan.removed.len(),
             removed_entries,
             layout: layout.into(),
@@ -296,7 +332,13 @@ impl Request {
         }
         let change = ListChange { site: self.site, ..template(&lists, tenant, &view.list) };
         let intents = [plan.intents(&change, room), cleared, values, supplements];
-        Ok((view, intents.into_iter().flatten().collect()))
+        let intents = parts::marked(
+            &state(),
+            (&lists, tenant),
+            &view.list,
+            intents.into_iter().flatten().collect(),
+        )?;
+        Ok((view, intents))
     }
 }
 
@@ -333,12 +375,12 @@ pub fn removal(
         .document::<ListMapping>(name)?
         .map(|_| Change::delete::<ListMapping>(name));
     // The entries go last, so that an interrupted removal can be repeated.
-    Ok([
+    let intents = [
         cleared,
         supplement_intents(principal, [dates, details, versions, Vec::from_iter(mapping)]),
         plan.intents(&template(lists, tenant, name), 0),
-    ]
-    .concat())
+    ];
+    parts::marked(&api.view_of(principal), (lists, tenant), name, intents.concat())
 }
 
 impl RowView {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tokio::sync::OwnedSemaphorePermit;
-use wardmesh_common::id::DeviceId;
+use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_connectors::clickhouse::Recalled;
 use wardmesh_store::{EventPage, EventQuery, EventRef, StoredEvent};
 
@@ -50,7 +50,17 @@ impl QueryApi {
             let found = self.backend.events(EventQuery { device, ..query.clone() }).await;
             pages.push(found.map_err(|error| unavailable(&error))?);
         }
-        Ok(joined(pages, (applied, query.limit)))
+        let mut page = joined(pages, (applied, query.limit));
+        self.hide_private(&principal.tenant, &mut page.events);
+        Ok(page)
+    }
+
+    /// Removes what no answer may show from stored events.
+    pub(crate) fn hide_private(&self, tenant: &TenantId, events: &mut [StoredEvent]) {
+        let state = self.backend.state();
+        for one in events {
+            state.hide_private(tenant, &one.site, &mut one.event);
+        }
     }
 
     /// A query limited to the principal's scope, and the devices to run it for.
@@ -98,7 +108,10 @@ impl QueryApi {
     ) -> Result<Option<StoredEvent>, Error> {
         let found = self.backend.event(asked.principal.tenant.clone(), at).await;
         match found.map_err(|error| unavailable(&error))? {
-            Some(event) => Ok(asked.principal.sees(&event.site).then_some(event)),
+            Some(mut event) => {
+                self.hide_private(&asked.principal.tenant, std::slice::from_mut(&mut event));
+                Ok(asked.principal.sees(&event.site).then_some(event))
+            }
             None => self.recall_one(&asked.principal, at).await,
         }
     }

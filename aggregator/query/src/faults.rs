@@ -5,6 +5,7 @@
 mod alarms;
 pub(crate) mod clock;
 mod feeds;
+mod losses;
 mod sight;
 
 use serde::Serialize;
@@ -19,7 +20,7 @@ use crate::{QueryApi, ToSchema};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = HealthFault)]
 pub struct Fault {
-    /// The check: `capture`, `mirror`, `truncated`, `drops`, `learning`, `feeds`, `sinks`, `backup`, `clock`, `disk`,
+    /// The check: `capture`, `mirror`, `truncated`, `drops`, `spool`, `lists`, `learning`, `feeds`, `sinks`, `backup`, `clock`, `disk`,
     /// `certificate`, `address`, `logout` or `sign-in`.
     pub check: &'static str,
     /// Whether the check fails. Otherwise this is a warning.
@@ -133,6 +134,7 @@ impl QueryApi {
         faults.extend(listening.flat_map(|sensor| sight::mirror_faults(&view, sensor)));
         let capturing = view.sites().filter(|site| watch.is_capturing(&site.id));
         faults.extend(capturing.filter_map(|site| self.learning_fault(&view, site)));
+        faults.extend(losses::faults(&view));
         faults.extend(feeds::stale_feeds(&view));
         if caller.sites.is_none() {
             faults.extend(alarms::faults(&view));

@@ -132,6 +132,7 @@ impl QueryApi {
                 arrival.map_or(state.at(), |(_, at)| at),
             ));
             for event in &mut found.page.events {
+                state.hide_private(&recall.query.tenant, &event.site, &mut event.event);
                 event.device =
                     event.device.filter(|id| state.device(&recall.query.tenant, *id).is_some());
             }

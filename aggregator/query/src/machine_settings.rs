@@ -20,6 +20,7 @@ const AUDIT: &str = "setup";
 /// The audit log's words for the steps that set up the recovery file.
 const FIRST_RECIPIENT: &str = "keep a recovery file";
 const DOWNLOAD: &str = "download the recovery file";
+const DOWNLOAD_KEY: &str = "download the key of the backups";
 
 /// The first download belongs to the set-up for this long.
 const SET_UP_WITHIN: Duration = Duration::from_hours(24);
@@ -35,8 +36,11 @@ fn guarded_deed(change: &MachineChange, now: &MachineStatus) -> Option<&'static 
             Some("changed the recipient of the recovery file")
         }
         MachineChange::Backups { dir, recipient } => {
-            let keys = recipient.iter().flat_map(|text| text.split_whitespace());
-            let is_same = now.backup_dir.as_ref()? == dir && keys.eq(&now.backup_recipients);
+            let has_same_keys = match recipient {
+                Some(keys) => keys.split_whitespace().eq(&now.backup_recipients),
+                None => !now.backup_recipients.is_empty(),
+            };
+            let is_same = now.backup_dir.as_ref()? == dir && has_same_keys;
             (!is_same).then_some("changed the folder or the key of the backups")
         }
         _ => None,
@@ -131,6 +135,9 @@ impl QueryApi {
             MachineChange::Access { allowed_networks, secret_hosts, .. } => {
                 self.try_limits(allowed_networks.as_deref(), secret_hosts.as_deref()).await?;
             }
+            MachineChange::BackupKeySaved if !self.has_downloaded_key(asked) => {
+                return Err(invalid("Download the key first."));
+            }
             _ => {}
         }
         let about = change.about();
@@ -173,7 +180,9 @@ impl QueryApi {
         let own = Arc::clone(&machine);
         let deed = guarded_deed(&change, &aside(move || own.status()).await?);
         let needs_second_factor = match change {
-            MachineChange::Recovery { .. } | MachineChange::Access { .. } => true,
+            MachineChange::Recovery { .. }
+            | MachineChange::Access { .. }
+            | MachineChange::BackupKeySaved => true,
             MachineChange::Network { .. } | MachineChange::Certificate { .. } => {
                 self.sign_in.require_mfa
             }
@@ -201,6 +210,23 @@ impl QueryApi {
             deed.what == AUDIT && [FIRST_RECIPIENT, DOWNLOAD].contains(&deed.about.as_str())
         });
         latest.is_some_and(|deed| deed.about == FIRST_RECIPIENT && deed.by == asked.principal.name)
+    }
+
+    fn has_downloaded_key(&self, asked: &Requester) -> bool {
+        let state = self.backend.state();
+        let recent = state.audit_entries(&asked.principal.tenant, None);
+        let mut recent = recent.take_while(|deed| state.at().since(deed.at) <= SET_UP_WITHIN);
+        recent.any(|deed| deed.what == AUDIT && deed.about == DOWNLOAD_KEY)
+    }
+
+    /// The private key of the backups, until it is saved. It is returned only after the audit entry is stored.
+    pub async fn download_backup_key(&self, asked: &Requester) -> Result<String, Error> {
+        let machine = self.machine()?;
+        self.demand_second_factor(asked, DOWNLOAD_KEY)?;
+        let key = aside(move || machine.backup_key()).await?;
+        let key = key.map_err(|cause| Error::new(ErrorKind::Refused, cause))?;
+        self.note(asked, AUDIT, DOWNLOAD_KEY.to_owned()).await?;
+        Ok(key)
     }
 
     /// The encrypted recovery file. It is returned only after the audit entry and the finding are stored.

@@ -6,6 +6,7 @@ use wardmesh_analysis::utilisation::Calendar;
 use wardmesh_common::id::{DeviceId, MintedId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
+use wardmesh_domain::documents::{LastSignIn, PROVIDER_PREFIX};
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::detection::notices::{Notice, Occasion};
 use wardmesh_domain::state::detection::sinks::Topic;
@@ -80,6 +81,9 @@ pub async fn deliver(
     }
 }
 
+/// An identity provider need not say that a person has left, so their deliveries pause after this long without a sign-in.
+const ABSENT_MAX: std::time::Duration = std::time::Duration::from_hours(90 * 24);
+
 /// A viewer of the sites that both the owner and the sink have.
 fn reader(api: &QueryApi, saved: &SavedView) -> Result<Principal, Error> {
     let (admin, settings) = (Principal::system(saved.tenant.clone()), &saved.settings);
@@ -107,6 +111,12 @@ fn reader(api: &QueryApi, saved: &SavedView) -> Result<Principal, Error> {
     };
     if !has_access {
         return Err(refusal("Its owner no longer has access to its sites."));
+    }
+    let signed_in = view.access_record::<LastSignIn>(&saved.owner).map(|last| last.value.at);
+    if saved.owner.starts_with(PROVIDER_PREFIX)
+        && signed_in.is_some_and(|at| view.at().since(at) > ABSENT_MAX)
+    {
+        return Err(refusal("Its owner has not signed in for 90 days, and may have left."));
     }
     let sites = match (Some(&settings.sites).filter(|sites| !sites.is_empty()), &sink.filter.sites)
     {

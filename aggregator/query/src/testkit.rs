@@ -193,7 +193,8 @@ impl Backend for Fake {
     }
 
     fn sign_in(&self) -> SignInSettings {
-        self.sign_in.clone()
+        let trust_loopback = self.sign_in.trust_loopback.or(Some(self.founder.is_none()));
+        SignInSettings { trust_loopback, ..self.sign_in.clone() }
     }
 
     fn ready_to_read(&self, wanted: Consistency) -> BoxFuture<'_, Result<Freshness, ReadError>> {

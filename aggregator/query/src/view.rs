@@ -11,6 +11,7 @@ use wardmesh_common::doctor::mirror::MirrorFault;
 use wardmesh_common::id::{ClusterId, DeviceId, SensorId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::profiling::Library;
+use wardmesh_domain::state::detection::disk_space::SpoolLoss;
 use wardmesh_domain::state::detection::retired_nodes::RetiredNode;
 use wardmesh_domain::state::detection::suppressions::Suppression;
 use wardmesh_domain::state::inventory::devices::Device;
@@ -163,6 +164,11 @@ impl View<'_> {
 
     pub fn mirror_faults(&self, sensor: &Sensor) -> Vec<MirrorFault> {
         self.state.mirror_faults(sensor)
+    }
+
+    /// The events that a sensor's spool lost, until a person resolves their finding.
+    pub fn spool_loss(&self, sensor: &Sensor) -> Option<SpoolLoss> {
+        self.state.spool_loss(sensor)
     }
 
     pub fn sensors(&self) -> impl Iterator<Item = &Sensor> {

@@ -29,6 +29,12 @@ pub fn check_vacant(data: &Path) -> io::Result<()> {
     taken.map_or(Ok(()), |taken| Err(refused(data, &taken)))
 }
 
+/// The cluster to which a volume belongs; `None` for another folder. Blocking.
+#[must_use]
+pub fn cluster_of(data: &Path) -> Option<ClusterId> {
+    Standing::open(data, 0).ok()?.ok()?.cluster()
+}
+
 fn refused(data: &Path, taken: &str) -> io::Error {
     let what = format!(
         "{} {taken}: a backup is restored onto an empty volume; move it away, or empty it",

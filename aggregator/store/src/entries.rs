@@ -34,7 +34,7 @@ impl Store {
         batches: &[AppliedBatch],
         log: &dyn CommandLog,
         devices: &dyn DeviceResolver,
-        mut visit: impl FnMut(&AppliedBatch, &[StoredEvent]),
+        mut visit: impl FnMut(&AppliedBatch, &mut [StoredEvent]),
     ) -> Result<(), StoreError> {
         if batches.is_empty() {
             return Ok(());
@@ -58,7 +58,7 @@ impl Store {
                     (interface, device),
                 )?);
             }
-            visit(batch, &events);
+            visit(batch, &mut events);
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! A node's own data beside the Raft log: the event archive and the traffic rollups.
+//! A node's own data beside the Raft log: the event archive, the traffic rollups and the older audit log.
 //!
 //! ```text
 //! apply ─► rows in memory ─► archive files ─► event queries
@@ -33,6 +33,7 @@
 //! | Archive files, retention and backups | `archive.rs`, `archive/` |
 //! | The encoding of rows | `row.rs`, `fields.rs` |
 //! | Traffic totals and hours of use | `rollups/` |
+//! | Audit entries that the state no longer holds | `audit.rs`, `audit/` |
 //! | Errors, and their classification as fatal | `error.rs` |
 //!
 //! # Example
@@ -81,6 +82,7 @@ use wardmesh_domain::state::effects::AppliedBatch;
 
 pub mod archive;
 mod archiver;
+pub mod audit;
 mod entries;
 mod error;
 mod events;
@@ -102,6 +104,7 @@ pub use query::{
 pub use wardmesh_domain::command_log::CommandLog;
 
 use self::archive::Archive;
+use self::audit::AuditFiles;
 use self::events::Sources;
 use self::pending::Pending;
 use self::rollups::Rollups;
@@ -121,6 +124,7 @@ pub struct Store {
     /// [`Store::take_failure`].
     failure: Mutex<Option<StoreError>>,
     rollups: OnceLock<Arc<Rollups>>,
+    audit: OnceLock<AuditFiles>,
 }
 
 impl std::fmt::Debug for Store {
@@ -150,8 +154,8 @@ impl Store {
             archive.skip_to(next);
         }
         let pending = Pending::beginning_at(if next > 1 { archived.max(next) } else { archived });
-        let (wanted, log, failure, rollups) = Default::default();
-        Self { archive, pending, wanted, log, failure, rollups }
+        let (wanted, log, failure, rollups, audit) = Default::default();
+        Self { archive, pending, wanted, log, failure, rollups, audit }
     }
 
     /// Turns traffic rollups on. Call it before the first entry is applied. Later calls are
@@ -163,6 +167,16 @@ impl Store {
     /// The traffic rollups; `None` if they are turned off.
     pub fn rollups(&self) -> Option<&Arc<Rollups>> {
         self.rollups.get()
+    }
+
+    /// Keeps the audit log in files. Call it before the first entry is applied. Later calls are ignored.
+    pub fn keep_audit(&self, audit: AuditFiles) {
+        self.audit.get_or_init(|| audit);
+    }
+
+    /// The audit files, if any are kept.
+    pub fn audit(&self) -> Option<&AuditFiles> {
+        self.audit.get()
     }
 
     /// Sets the log from which entries are archived. Call it before the first
@@ -178,6 +192,9 @@ impl Store {
     /// the rows of the entries in between. History then starts after `index`, until files from
     /// peers are adopted.
     pub fn restored(&self, index: u64) {
+        if let Some(audit) = self.audit() {
+            audit.restored();
+        }
         if let Some(rollups) = self.rollups() {
             rollups.restored(index);
         }

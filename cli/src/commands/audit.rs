@@ -18,9 +18,6 @@ const LIST: &[Column] = &[
     Column { heading: "REASON", cell: |deed| at(deed, "/reason") },
 ];
 
-/// Entries of a tenant at most, as the cluster keeps them.
-const ENTRIES_MAX: usize = 65_536;
-
 /// List and verify the audit log of changes and denied requests
 #[derive(clap::Args, Debug)]
 #[command(after_help = "Examples:\n  wardmesh audit list --what denied\n  wardmesh audit verify")]
@@ -33,10 +30,10 @@ pub struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    /// List audit entries, newest first; the cluster keeps the last 65,536
+    /// List audit entries, newest first
     #[command(after_help = "Examples:\n  wardmesh audit list -n 20\n  \
         wardmesh audit list --about dev_01JGZ8K3M5N7P9Q1R3S5T7V9WX\n  \
-        wardmesh audit list -n 65536 -o ndjson > audit.ndjson")]
+        wardmesh audit list -o ndjson > audit.ndjson")]
     List {
         /// Filter by the ID of the affected object (repeatable)
         #[arg(long, value_name = "ID")]
@@ -78,17 +75,20 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         Verb::Verify { file, contains } => {
             let entries = match file {
                 Some(file) => {
-                    let text = std::fs::read_to_string(file);
-                    let text = text.map_err(|cause| Failure::unreadable(file.display(), &cause))?;
-                    chain::read(&text)?
+                    let opened = std::fs::File::open(file);
+                    let opened =
+                        opened.map_err(|cause| Failure::unreadable(file.display(), &cause))?;
+                    chain::read(std::io::BufReader::new(opened))?
                 }
                 None => {
-                    let client = args.access.client();
-                    let mut pages = client.pages("/api/v1/audit", Vec::new(), ENTRIES_MAX);
-                    pages.collect_items()?.items
+                    let (client, mut entries) = (args.access.client(), Vec::new());
+                    for page in client.pages("/api/v1/audit", Vec::new(), usize::MAX) {
+                        entries.extend(page?.items.into_iter().map(chain::Item::from));
+                    }
+                    entries
                 }
             };
-            let whole = chain::verify(&entries, contains.as_deref())?;
+            let whole = chain::verify(entries, contains.as_deref())?;
             Ok(output::thing(&whole, args.access.output, out)?)
         }
     }

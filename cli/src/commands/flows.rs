@@ -187,26 +187,43 @@ fn print(
     resolve::in_query(&client, &mut asked)?;
     let is_in_order = !by_size || asked.iter().any(|(name, _)| *name == "sort");
     let has_names = |rows: &[Value]| rows.first().is_none_or(|row| row["local"].is_object());
-    for page in client.pages("/api/v1/flows", asked.clone(), usize::MAX) {
+    let columns = |rows: &[Value]| {
+        if access.output == Format::Table && has_names(rows) { TABLE } else { LIST }
+    };
+    let mut pages = client.pages("/api/v1/flows", asked.clone(), usize::MAX).peekable();
+    // Totals from rollups are whole, so later pages cannot change them.
+    if let Some(Ok(first)) = pages.peek()
+        && is_in_order
+        && !first.items.is_empty()
+        && has_names(&first.items)
+        && first.meta["history_from"].is_null()
+    {
+        let mut lister = Lister::new(access.output, columns(&first.items), out);
+        let (mut left, mut is_cut) = (limit.items(), false);
+        while !is_cut && let Some(mut page) = pages.next().transpose()? {
+            is_cut = page.items.len() > left;
+            page.items.truncate(left);
+            (left, meta) = (left - page.items.len(), page.meta);
+            lister.page(page.items)?;
+        }
+        lister.finish()?;
+        out.flush()?;
+        resolve::check_filters(&client, &asked, true)?;
+        limit.tell(is_cut);
+        list::caveats(&meta);
+        return Ok(());
+    }
+    for page in pages {
         let page = page?;
         meta = page.meta;
         page.items.into_iter().for_each(|row| sums.add(row));
-        // Totals from rollups are whole, so later pages cannot change them.
-        if is_in_order
-            && has_names(&sums.rows)
-            && meta["history_from"].is_null()
-            && sums.rows.len() > limit.items()
-        {
-            break;
-        }
     }
     let (is_empty, mut rows) = (sums.rows.is_empty(), sums.rows);
     resolve::check_filters(&client, &asked, !is_empty)?;
     if by_size {
         rows.sort_by_key(|row| Reverse(row["bytes"].as_u64()));
     }
-    let columns = if access.output == Format::Table && has_names(&rows) { TABLE } else { LIST };
-    list::print_rows((access.output, columns), limit, rows, out)?;
+    list::print_rows((access.output, columns(&rows)), limit, rows, out)?;
     out.flush()?;
     if is_empty {
         explain_empty(&client, &meta);

@@ -23,6 +23,7 @@ use crate::commands::prelude::*;
 
 mod addresses;
 mod backup_folder;
+mod backup_key;
 mod backups;
 mod banner;
 mod bootstrap;
@@ -39,6 +40,7 @@ mod limits;
 mod recovery;
 mod repair;
 mod restore;
+mod revocations;
 mod sensor;
 mod settings;
 mod updates;
@@ -224,6 +226,7 @@ fn prepare(args: Args, directory: Directory) -> Result<Start, Failure> {
         directory
             .write(directory::DATA_LOST, "Delete this file to go on without the earlier data.\n")?;
     }
+    backup_key::provide_for_flag(&args, &directory)?;
     let addresses = Addresses::claim(&choices, &settings)?;
     let token = directory.prepare_credentials()?;
     if !settings.join {
@@ -276,6 +279,7 @@ async fn supervise(start: Start) -> anyhow::Result<End> {
     };
     capture.stop().await;
     node.shutdown().await;
+    running.aside(revocations::keep).await?;
     // A signal during the shutdown cancels a restart.
     if matches!(end, Ok(End::Restart)) && tokio::time::timeout(Duration::ZERO, signal).await.is_ok()
     {
@@ -312,6 +316,7 @@ async fn work(
     updates::start(update, running).context("cannot start the daily update")?;
     backups::start(running)
         .and_then(|()| recovery::start(running))
+        .and_then(|()| revocations::start(running))
         .context("cannot start the backups")?;
     let changed = async {
         running.restart_wanted.notified().await;

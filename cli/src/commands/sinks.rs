@@ -136,7 +136,8 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
         Verb::Test { name } => {
             let answer =
                 access.client().post(&format!("{PATH}/{}/test", segment(name)), &json!({}))?;
-            (answer, format!("Sent a test message to sink {name}."))
+            let summary = format!("Sent a test message to sink {name}. {}", at(&answer, "/note"));
+            (answer, summary.trim_end().to_owned())
         }
         Verb::Remove { name } => {
             access.client().delete(&format!("{PATH}/{}", segment(name)), &[])?;

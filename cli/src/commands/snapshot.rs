@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use self::encryption::{Opened, Recipient};
 use self::save::Destination;
 use wardmesh_common::id::ClusterId;
-use wardmesh_node::backup;
+use wardmesh_common::space::Room;
+use wardmesh_node::backup::{self, Restored, SideFile};
 
 use crate::access::Consistency;
 use crate::api::Client;
@@ -38,13 +39,13 @@ pub struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    /// Back up the replicated state and, optionally, events and traffic history
+    /// Back up the replicated state, the traffic history and, optionally, events
     ///
     /// The snapshot contains sites, sensors and their watermarks, devices and their evidence,
-    /// findings, manual changes and token hashes. Add --archive for the events, which hunts
-    /// and the evidence of findings rely on, and --rollups for traffic history.
+    /// findings, manual changes and token hashes. FILE.rollups gets the traffic history, and FILE.audit
+    /// any older audit log. Add --archive for the events, which hunts and the evidence of findings rely on.
     #[command(after_help = "Examples:\n  wardmesh snapshot save /backup/wardmesh.snapshot\n  \
-        wardmesh snapshot save /backup/wardmesh.snapshot --rollups --archive /backup/events\n  \
+        wardmesh snapshot save /backup/wardmesh.snapshot --archive /backup/events\n  \
         wardmesh snapshot save /backup/wardmesh.snapshot.age --recipient $(age-keygen -y key.txt)\n  \
         wardmesh snapshot save wardmesh.snapshot --newest --consistency local")]
     Save {
@@ -53,8 +54,9 @@ enum Verb {
         /// Download the node's latest snapshot, however old, instead of taking a new one
         #[arg(long)]
         newest: bool,
-        /// Also save the traffic rollups, as FILE.rollups; restore finds them there
-        #[arg(long)]
+        /// Save the traffic history, which detection needs after a restore
+        #[arg(long, value_name = "BOOL", action = clap::ArgAction::Set, num_args = 0..=1, require_equals = true,
+            default_value_t = true, default_missing_value = "true")]
         rollups: bool,
         #[command(flatten)]
         events: archive::Target,
@@ -87,6 +89,7 @@ enum Verb {
     ///
     /// The node starts as the new cluster's only member. Add other empty nodes with `cluster
     /// add`. Sensors resume from their spools. Events are restored only with --archive.
+    /// Later revocations are kept if the replaced data lies in a folder inside or beside --data.
     #[command(after_help = "Example:\n  \
         wardmesh snapshot restore wardmesh.snapshot --data /var/lib/wardmesh-aggregator\n\n\
         Run this as the node's user. Prevent the old cluster's nodes from restarting.")]
@@ -133,20 +136,27 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             let opened = open(file, &temp_dir())?;
             let contents =
                 backup::examine(&opened.path).with_context(|| file.display().to_string())?;
-            let rollups =
-                backup::has_rollups(&opened.path, &contents).context("the traffic rollups")?;
+            let rollups = SideFile::Rollups
+                .is_beside(&opened.path, &contents)
+                .context("the traffic rollups")?;
+            let audit =
+                SideFile::Audit.is_beside(&opened.path, &contents).context("the audit log")?;
             json!({"index": contents.index, "digest": contents.digest, "whole": true, "rollups": rollups,
+                "whole_audit_log": audit || contents.older_audit_entries == 0,
                 "archive": archive::describe(archive.as_deref(), &contents, true)?})
         }
         Verb::Restore { file, data, archive } => {
-            let restored = backup::restore(&open(file, data)?.path, data, archive.as_deref());
-            let (contents, cluster) = restored.with_context(|| file.display().to_string())?;
+            let restored =
+                backup::restore((&open(file, data)?.path, file), data, archive.as_deref());
+            let Restored { contents, cluster, notes } =
+                restored.with_context(|| file.display().to_string())?;
+            notes.iter().for_each(|line| note(line));
             note(
                 "start the node on this volume; then 'wardmesh cluster add' takes in others, empty",
             );
             json!({"cluster": cluster.to_string(), "taken_at": contents.taken_at,
                 "index": contents.index, "digest": contents.digest,
-                "rollups": backup::rollups_path(file).exists(),
+                "rollups": SideFile::Rollups.path(file).exists(),
                 "archive": archive::describe(archive.as_deref(), &contents, false)?})
         }
     };
@@ -173,6 +183,14 @@ fn save(
     // What is built when the time is over is there at the next try.
     let (index, bytes) = Patience::of(access).until(|_| destination.snapshot(&client, &wanted))?;
     let mut saved = json!({"file": file.display().to_string(), "index": index, "bytes": bytes});
+    let side_file =
+        |side| Patience::of(access).until(|_| destination.side_file(side, &client, &wanted));
+    let audit = side_file(SideFile::Audit)
+        .inspect_err(|_| note("the snapshot was saved without the older audit log"));
+    if let Some(bytes) = audit? {
+        saved["audit_bytes"] = bytes.into();
+        saved["audit_file"] = SideFile::Audit.path(file).display().to_string().into();
+    }
     if let Some(root) = &events.archive {
         let local = Access { consistency: Some(Consistency::Local), ..access.clone() };
         let status = Patience::of(&local).until(|client| client.get("/api/v1/cluster", &[]))?;
@@ -187,10 +205,21 @@ fn save(
             })?;
     }
     if with_rollups {
-        let bytes = Patience::of(access).until(|_| destination.rollups(&client, &wanted));
-        saved["rollups_bytes"] =
-            bytes.inspect_err(|_| note("the snapshot was saved without rollups"))?.into();
-        saved["rollups_file"] = backup::rollups_path(file).display().to_string().into();
+        let rollups = SideFile::Rollups.path(file);
+        match side_file(SideFile::Rollups)
+            .inspect_err(|_| note("the snapshot was saved without rollups"))?
+        {
+            None => note("the backup has no traffic history, because the node keeps none"),
+            Some(_) if Room::of(&rollups).is_ok_and(|room| room.free < bytes.saturating_mul(2)) => {
+                std::fs::remove_file(&rollups)?;
+                let cause = "the snapshot was saved, but the traffic history would leave no room for the next: enlarge the volume";
+                return Err(anyhow::anyhow!(cause).into());
+            }
+            Some(bytes) => {
+                saved["rollups_bytes"] = bytes.into();
+                saved["rollups_file"] = rollups.display().to_string().into();
+            }
+        }
     }
     Ok(saved)
 }

@@ -78,6 +78,7 @@ pub(super) fn node_config(
         http: node::HttpConfig {
             listen: reachable(ports.http),
             advertise: ports.http.to_string(),
+            trust_loopback: Some(true),
             ..node::HttpConfig::default()
         },
         metrics: node::MetricsConfig { listen: ports.metrics },
@@ -107,7 +108,7 @@ pub(super) fn sensor_config(
         },
         spool: sensor::SpoolConfig {
             folder: folder.join("spool"),
-            budget_bytes: 1 << 30,
+            budget_bytes: Some(1 << 30),
             reserve_bytes: 16 * MIB,
         },
         capture: sensor::CaptureConfig {

@@ -126,3 +126,28 @@ fn fitting_drops_empty_columns_then_shortens_text_then_drops_the_last_columns() 
     assert_eq!(fitted(20), "00:09:fb:00:00:01|VENDOR,SITE");
     assert_eq!(fitted(3), "00…|VENDOR,SITE");
 }
+
+#[test]
+fn a_long_list_is_written_while_it_arrives() {
+    struct Counter<'a>(&'a std::cell::Cell<usize>);
+    impl Write for Counter<'_> {
+        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+            self.0.update(|count| count + bytes.iter().filter(|byte| **byte == b'#').count());
+            Ok(bytes.len())
+        }
+        fn flush(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+    for format in [Format::Table, Format::Csv, Format::Json, Format::Ndjson] {
+        let written = std::cell::Cell::new(0);
+        let mut out = Counter(&written);
+        let mut lister = Lister::new(format, COLUMNS, &mut out);
+        for page in 1..=25 {
+            lister.page(vec![json!({"id": "a#"}); 1_000]).unwrap();
+            assert!(page * 1_000 - written.get() <= ALIGNED_ROWS, "{format:?}");
+        }
+        lister.finish().unwrap();
+        assert_eq!(written.get(), 25_000, "{format:?}");
+    }
+}

@@ -62,10 +62,12 @@ pub enum Schema {
     CertificateRequest = 6,
     /// The answer to it.
     Certified = 7,
+    /// The guest networks, from the node.
+    Guests = 8,
 }
 
 impl Schema {
-    const ALL: [Self; 7] = [
+    const ALL: [Self; 8] = [
         Self::Batch,
         Self::Hello,
         Self::Welcome,
@@ -73,6 +75,7 @@ impl Schema {
         Self::Refusal,
         Self::CertificateRequest,
         Self::Certified,
+        Self::Guests,
     ];
 }
 

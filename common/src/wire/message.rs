@@ -4,6 +4,7 @@
 //! sensor                                   node            one bidirectional stream a lane
 //!   Hello{epoch, held, …}        ──────────►
 //!                                ◄──────────  Welcome{watermarks, window, …}  or  Refusal
+//!                                ◄──────────  Guests                          urgent lane, and at each change
 //!   Batch Batch Batch …          ──────────►
 //!                                ◄──────────  Receipt{epoch, seq, outcome} …  one a batch, in order
 //! ```
@@ -16,6 +17,9 @@ use super::Lane;
 use super::enrolment::{CertificateRequest, Certified};
 use super::frame::{self, Frame, FrameError, Schema, Seal};
 use crate::time::Timestamp;
+
+/// The [`Hello::version_max`] from which a sensor reads [`Message::Guests`]. Its batches stay at version 1.
+pub const READS_GUESTS: u16 = 2;
 
 /// The first frame on a lane's stream.
 #[derive(Archive, Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
@@ -33,7 +37,7 @@ pub struct Hello {
     pub tails: Vec<u64>,
     /// The lowest batch version that the sensor can send.
     pub version_min: u16,
-    /// The highest one.
+    /// The highest version of the protocol that it speaks.
     pub version_max: u16,
     /// Whether the sensor may send LZ4 payloads.
     pub compression: bool,
@@ -222,6 +226,8 @@ pub enum Message {
     CertificateRequest(CertificateRequest),
     /// From the node.
     Certified(Certified),
+    /// From the node: the site's guest networks, as `GuestNetworks::encode` writes them.
+    Guests(Vec<u8>),
 }
 
 /// Why a frame is no message.
@@ -253,6 +259,7 @@ impl Message {
                 (Schema::CertificateRequest, rkyv::to_bytes(request)?)
             }
             Self::Certified(certified) => (Schema::Certified, rkyv::to_bytes(certified)?),
+            Self::Guests(ranges) => (Schema::Guests, rkyv::to_bytes(ranges)?),
         };
         let seal =
             Seal { schema, lane, events: 0, epoch: 0, seq: 0, sealed_at: at, previous_chain: 0 };
@@ -277,6 +284,7 @@ impl Message {
                 Self::CertificateRequest(rkyv::from_bytes(archive).map_err(layout)?)
             }
             Schema::Certified => Self::Certified(rkyv::from_bytes(archive).map_err(layout)?),
+            Schema::Guests => Self::Guests(rkyv::from_bytes(archive).map_err(layout)?),
             Schema::Batch => return Err(NotAMessage::Batch),
         })
     }

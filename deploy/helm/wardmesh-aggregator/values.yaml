@@ -68,10 +68,10 @@ api:
     enabled: false
     # Ingress class
     className: ""
-    # Ingress annotations; the default selects an HTTPS backend and allows large imports in ingress-nginx
+    # Ingress annotations; the default selects an HTTPS backend and allows imports of 2 GiB in the retired ingress-nginx
     annotations:
       nginx.ingress.kubernetes.io/backend-protocol: HTTPS
-      nginx.ingress.kubernetes.io/proxy-body-size: 64m
+      nginx.ingress.kubernetes.io/proxy-body-size: 2g
     # Ingress host name
     host: ""
     # Secret with the Ingress certificate
@@ -172,6 +172,8 @@ resources:
 startupSeconds: 600
 # Pods below this ordinal keep the old version in an upgrade; `2` makes one of three a canary
 partition: 0
+# Release revision that may restart pods although one is not ready, because it is the repair; the refusal names it
+repairRevision: 0
 
 # Pod security context
 podSecurityContext:
@@ -300,11 +302,11 @@ feeds:
 
 backup:
   # Back up the replicated state to a volume
-  enabled: false
+  enabled: true
   # Also back up events, incrementally, into up to half of `size`
   archive: false
-  # Also back up the traffic rollups, with a full copy for each schedule
-  rollups: false
+  # Give each backup the traffic history, which detection needs after a restore
+  rollups: true
   # `age` public keys to which the backups are encrypted; not with `archive`
   recipients: []
   # Raise a finding if no backup succeeds for this long; defaults to `26h` with all seven weekday schedules, else `32d`
@@ -323,7 +325,7 @@ backup:
   existingClaim: ""
   # Size of the backup claim
   size: 20Gi
-  # Storage class of the backup claim
+  # Storage class of the backup claim; defaults to `persistence.storageClass`
   storageClass: ""
 
 # Extra pod annotations

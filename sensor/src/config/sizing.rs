@@ -1,11 +1,12 @@
 //! Chooses the capture ring size and the number of readers from the link speed, CPU cores and
-//! memory, unless they are configured.
+//! memory, and the spool's size from its disk, unless they are configured.
 
 use std::path::Path;
 
 use wardmesh_common::memory_limit;
+use wardmesh_common::space::Room;
 
-use super::CaptureConfig;
+use super::{CaptureConfig, SpoolConfig};
 
 /// How long the rings should be able to buffer a saturated link, if memory allows. A busy virtual
 /// machine can pause a process for about half as long.
@@ -75,6 +76,26 @@ impl CaptureConfig {
     /// The readers of each interface and the bytes of each ring, as configured or chosen for this machine.
     pub(crate) fn sized(&self) -> (u16, usize) {
         size(&Machine::read(&self.interfaces), self.interfaces.len().max(1) as u64, self)
+    }
+}
+
+/// The least and the most that a spool takes by default.
+const SPOOL_BYTES: (u64, u64) = (64 << 20, 64 << 30);
+
+impl SpoolConfig {
+    /// The bytes of the spool's files.
+    pub(crate) fn taken(&self) -> u64 {
+        let files = std::fs::read_dir(&self.folder).into_iter().flatten().flatten();
+        files.filter_map(|file| file.metadata().ok()).map(|metadata| metadata.len()).sum()
+    }
+
+    /// The bytes that its folder may take, as configured or chosen for its disk.
+    pub(crate) fn budget(&self) -> u64 {
+        self.budget_bytes.unwrap_or_else(|| {
+            let room = self.folder.ancestors().find_map(|folder| Room::of(folder).ok());
+            let available = room.map_or(0, |room| room.free).saturating_add(self.taken());
+            (available / 2).clamp(SPOOL_BYTES.0, SPOOL_BYTES.1)
+        })
     }
 }
 

@@ -183,20 +183,8 @@ pub(super) fn check(sources: &[Entry]) -> Result<(), (String, String)> {
             table.check().map_err(|fault| (format!("source[{index}]"), fault))?;
         }
         let Some(source) = source.logs() else { continue };
-        let refuse = |fault: String| Err((format!("source[{index}].path"), fault));
-        let place = match Place::of(source.tool, &source.path) {
-            Ok(place) => place,
-            Err(cause) => return refuse(cause.to_string()),
-        };
-        let overlaps = |before: &&SourceConfig| {
-            Place::of(before.tool, &before.path).is_ok_and(|before| before.overlaps(&place))
-        };
-        if let Some(before) = sources.iter().take(index).filter_map(Entry::logs).find(overlaps) {
-            let [path, before] = [&source.path, &before.path].map(|path| path.display());
-            return refuse(format!(
-                "'{path}' and '{before}' would be read twice: keep one of them"
-            ));
-        }
+        Place::of(source.tool, &source.path)
+            .map_err(|cause| (format!("source[{index}].path"), cause.to_string()))?;
     }
     Ok(())
 }

@@ -1,10 +1,10 @@
 //! Remote Desktop (MS-RDPBCGR): who connects, how the connection is protected, and what its TLS shows.
 //!
 //! Read are the X.224 connection request and confirmation, then either the TLS that both sides agreed on,
-//! or, without it, the client's name and build. The cookie is the beginning of an account's name: it is
-//! cut where Windows cuts it, so that no other client tells more. All else is dropped unread.
+//! or, without it, the client's name and build. All else is dropped unread, such as the user name in
+//! the cookie.
 
-use super::reader::{Reader, text};
+use super::reader::Reader;
 use super::tls::Tls;
 use super::{Carrier, Dissector, Observation, Observations, Payload, Probe, Progress};
 
@@ -25,10 +25,6 @@ const DATA: u8 = 0xf0;
 
 /// What stands before a user name, and before an address that a load balancer gave out.
 const COOKIE: &[u8] = b"Cookie: mst";
-const NAME: &[u8] = b"Cookie: mstshash=";
-
-/// Characters of an account's name that Windows sends.
-const NAME_BYTES_MAX: usize = 9;
 
 /// Types of the negotiation structures (MS-RDPBCGR 2.2.1.1.1, 2.2.1.2.1 and 2.2.1.2.2).
 const NEGOTIATION_REQUEST: u8 = 1;
@@ -130,11 +126,8 @@ fn request(behind: &[u8]) -> Observation {
     let mut seen = Observation::default();
     let end =
         behind.windows(2).position(|pair| pair == b"\r\n").filter(|_| behind.starts_with(COOKIE));
-    let (cookie, negotiation) = behind.split_at(end.map_or(0, |end| end + 2));
-    if let Some(name) = cookie.strip_prefix(NAME) {
-        let name = name.strip_suffix(b"\r\n").unwrap_or(name);
-        seen.say("rdp.cookie", text(name.get(..NAME_BYTES_MAX).unwrap_or(name)));
-    }
+    // The cookie holds a user name, and is not reported.
+    let (_, negotiation) = behind.split_at(end.map_or(0, |end| end + 2));
     let offered = negotiated(negotiation).map_or(0, |(_, protocols)| protocols);
     let named = SECURITY.iter().filter(|(bit, _)| offered & bit != 0);
     let named: Vec<String> = named.map(|(_, name)| (*name).to_owned()).collect();

@@ -21,19 +21,13 @@ const MIB: u64 = 1024 * 1024;
 pub(super) fn look(config: &Config, say: Say<'_>) {
     say(protection(confine::supported()));
     let space = volume(config);
-    let may_come = config.spool.budget_bytes.saturating_sub(taken(&config.spool.folder));
+    let may_come = config.spool.budget().saturating_sub(config.spool.taken());
     say(room(&space, space.room(), may_come));
     let user = config.user.as_deref().and_then(|user| user.parse().ok());
     say(folder(&config.spool.folder, user));
     for source in config.logs() {
         say(logs(source, user));
     }
-}
-
-/// Bytes of the files in a folder.
-fn taken(folder: &Path) -> u64 {
-    let files = fs::read_dir(folder).into_iter().flatten().flatten();
-    files.filter_map(|file| file.metadata().ok()).map(|metadata| metadata.len()).sum()
 }
 
 /// Checks that a source's logs exist, that the sensor's user can read them, and that their format

@@ -21,10 +21,8 @@ pub(crate) fn mask(event: &mut Event) {
             | "kerberos.client" | "kerberos.host" | "ldap.host" | "lldp.chassis_id"
             | "lldp.system_name" | "llmnr.name" | "mdns.hostname" | "mdns.instance"
             | "mdns.query" | "mqtt.client_id" | "nbns.name" | "netbios.host" | "ntlm.domain"
-            | "ntlm.host" | "profinet.station" | "rdp.client_name" | "rdp.cookie"
-            | "smb.domain" | "smb.host" | "smtp.client" | "snmp.sysname" | "syslog.hostname" => {
-                host
-            }
+            | "ntlm.host" | "profinet.station" | "rdp.client_name" | "smb.domain" | "smb.host"
+            | "smtp.client" | "snmp.sysname" | "syslog.hostname" => host,
             "dns.query" | "dtls.sni" | "http.host" | "peer.name" | "quic.sni" | "tls.sni" => {
                 requested
             }

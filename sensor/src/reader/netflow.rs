@@ -12,6 +12,7 @@ use super::{Outlet, POLL_INTERVAL, Read, Reader, random_key};
 use crate::netflow::Collector;
 use crate::privacy::Prefix;
 
+const ALIVE_EVERY: Duration = Duration::from_secs(1);
 const WARN_EVERY: Duration = Duration::from_secs(60);
 
 /// A lower bound on the kernel's per-datagram overhead in a socket's receive buffer, in bytes.
@@ -41,8 +42,13 @@ impl<O: Outlet<Error = io::Error>> Reader<O> {
             warned: None,
         };
         let mut heard = Instant::now();
+        let mut reported = Instant::now();
         let mut flows = Vec::new();
         while !self.is_stopped() {
+            if reported.elapsed() >= ALIVE_EVERY {
+                reported = Instant::now();
+                self.outlet.report_alive()?;
+            }
             self.receive(&mut exports)?;
             exports.collector.tick(clock::now(), &mut flows);
             if flows.is_empty() {

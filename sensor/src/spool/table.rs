@@ -13,6 +13,8 @@ use bytes::Bytes;
 
 pub(super) mod sled;
 
+pub use self::sled::frame_bytes_within;
+
 /// A key and its value.
 pub type Row = (Bytes, Bytes);
 

@@ -339,3 +339,29 @@ fn a_batch_that_is_damaged_behind_its_letter_leaves_the_letter_whole() {
     assert_eq!(spool.store.batches.len(), 0);
     assert_eq!(spool.store.dead.get(&key).unwrap().unwrap(), letter);
 }
+
+#[test]
+fn a_budget_bounds_the_folder_on_disk() {
+    use std::hash::{DefaultHasher, Hash, Hasher};
+
+    const BUDGET: u64 = 64 << 20;
+    let folder = tempfile::tempdir().unwrap();
+    let (spool, _) = Spool::open(folder.path(), frame_bytes_within(BUDGET), 1, None).unwrap();
+    let mut noise = DefaultHasher::new();
+    let mut offer = |number: usize| {
+        let words = (0..[40, 300, 2_500][number % 3]).flat_map(|word| {
+            word.hash(&mut noise);
+            noise.finish().to_le_bytes()
+        });
+        spool.offer(Archive { lane: Lane::Bulk, bytes: words.collect(), events: 1 }).unwrap()
+    };
+    loop {
+        let answers = Vec::from_iter((0..8).map(&mut offer));
+        if answers.into_iter().any(|answer| matches!(answer.wait().unwrap(), Kept::Refused(_))) {
+            break;
+        }
+    }
+    let files = std::fs::read_dir(folder.path()).unwrap();
+    let taken: u64 = files.map(|file| file.unwrap().metadata().unwrap().len()).sum();
+    assert!((BUDGET / 8..=BUDGET).contains(&taken), "{taken}");
+}

@@ -23,8 +23,8 @@ pub enum NoPlace {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
     pub(super) folder: PathBuf,
-    /// The file name or pattern. `None` selects all of the tool's supported logs.
-    pattern: Option<String>,
+    /// Each source's file name or pattern. `None` selects all of the tool's supported logs.
+    patterns: Vec<Option<String>>,
     tool: Tool,
 }
 
@@ -48,7 +48,7 @@ impl Place {
     /// [`NoPlace`] if the parent folder is missing or has a wildcard in its path.
     pub fn of(tool: Tool, path: &Path) -> Result<Self, NoPlace> {
         if path.is_dir() {
-            return Ok(Self { folder: path.to_owned(), pattern: None, tool });
+            return Ok(Self { folder: path.to_owned(), patterns: vec![None], tool });
         }
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
         let folder = folder.unwrap_or(Path::new("."));
@@ -57,7 +57,9 @@ impl Place {
         }
         let name = path.file_name().map(|name| name.to_string_lossy().into_owned());
         match (folder.is_dir(), name) {
-            (true, Some(name)) => Ok(Self { folder: folder.to_owned(), pattern: Some(name), tool }),
+            (true, Some(name)) => {
+                Ok(Self { folder: folder.to_owned(), patterns: vec![Some(name)], tool })
+            }
             _ => Err(NoPlace::NoFolder(folder.to_owned())),
         }
     }
@@ -65,20 +67,34 @@ impl Place {
     /// Switches to following a folder if the path has become one, as when the tool starts later or
     /// a dangling link gets its target.
     pub(super) fn settle(&mut self) {
-        if let Some(folder) = self.pattern.as_ref().map(|name| self.folder.join(name))
-            && folder.is_dir()
+        if let [Some(name)] = &self.patterns[..]
+            && self.folder.join(name).is_dir()
         {
-            (self.folder, self.pattern) = (folder, None);
+            (self.folder, self.patterns) = (self.folder.join(name), vec![None]);
         }
     }
 
-    /// Whether both places have the same tool and folder, and either the same pattern or one
-    /// selects the whole folder. Different patterns that match the same file are not detected.
-    #[must_use]
-    pub fn overlaps(&self, other: &Self) -> bool {
-        let [a, b] = [&self.pattern, &other.pattern];
-        (self.tool, &self.folder) == (other.tool, &other.folder)
-            && (a.is_none() || b.is_none() || a == b)
+    /// Whether both places may name one file, by whichever path.
+    pub(crate) fn overlaps(&self, other: &Self) -> bool {
+        let names_file_of = |one: &Self, other: &Self| {
+            let mut names = one.patterns.iter().flatten().filter(|name| !name.contains(WILD));
+            names.any(|name| other.interest(name).is_some())
+        };
+        let is_wide = |place: &Self| {
+            place.patterns.iter().any(|one| one.as_ref().is_none_or(|name| name.contains(WILD)))
+        };
+        let folder = |place: &Self| place.folder.canonicalize().unwrap_or(place.folder.clone());
+        self.tool == other.tool
+            && folder(self) == folder(other)
+            && (is_wide(self) && is_wide(other)
+                || names_file_of(self, other)
+                || names_file_of(other, self))
+    }
+
+    /// The files of two places that overlap.
+    pub(crate) fn joined(mut self, other: Self) -> Self {
+        self.patterns.extend(other.patterns);
+        self
     }
 
     /// Lists the matching log files that exist now.
@@ -100,7 +116,12 @@ impl Place {
         if is_packed(name) {
             return None;
         }
-        let Some(pattern) = &self.pattern else {
+        let each = self.patterns.iter().filter_map(|one| self.interest_by(one.as_deref(), name));
+        each.min_by_key(|interest| *interest != Interest::Read)
+    }
+
+    fn interest_by(&self, pattern: Option<&str>, name: &str) -> Option<Interest> {
+        let Some(pattern) = pattern else {
             return self.tool.reads(name).then_some(Interest::Read);
         };
         if WildMatch::new(pattern).matches(name) {
@@ -134,8 +155,11 @@ mod tests {
             ("*", "", true),
             ("?", "", false),
         ] {
-            let place =
-                Place { folder: ".".into(), pattern: Some(pattern.into()), tool: Tool::Zeek };
+            let place = Place {
+                folder: ".".into(),
+                patterns: vec![Some(pattern.into())],
+                tool: Tool::Zeek,
+            };
             assert_eq!(place.interest(name) == Some(Interest::Read), fits, "{pattern} {name}");
         }
     }
@@ -154,6 +178,9 @@ mod tests {
         let zeek = place("dns.log").unwrap();
         assert_eq!(zeek.interest("dns.2026-01-05-08-00-00.log"), Some(Interest::Finish));
         assert!(all.overlaps(&zeek) && !zeek.overlaps(&one) && zeek.overlaps(&zeek));
+        let (logs, conn) = (place("*.log").unwrap(), place("conn*").unwrap());
+        assert!(logs.overlaps(&conn) && zeek.overlaps(&logs) && !zeek.overlaps(&conn));
+        assert_eq!(zeek.joined(conn).interest("conn.log.1"), Some(Interest::Read));
         let mut later = place("current").unwrap();
         std::fs::create_dir(folder.path().join("current")).unwrap();
         later.settle();

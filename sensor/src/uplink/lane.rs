@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use tokio::sync::mpsc;
 use tokio::time::Instant;
+use wardmesh_common::guests::GuestNetworks;
 use wardmesh_common::link::{Receiver, Sender};
 use wardmesh_common::wire::Lane;
 use wardmesh_common::wire::frame::Frame;
@@ -28,7 +29,7 @@ const UNAVAILABLE_MAX: Duration = Duration::from_secs(5);
 pub(super) async fn run(spool: &Spool, opened: Opened) -> SessionEnd {
     let Opened { lane, mut send, receive, welcome } = opened;
     let mut growth = spool.growth();
-    let mut receipts = read_receipts(receive);
+    let mut receipts = read_receipts(receive, spool.clone());
     let window = Window::new(usize::from(welcome.window));
     let mut traffic = Traffic::new(spool, lane, window);
     loop {
@@ -214,8 +215,11 @@ fn before(position: Position) -> Position {
     Position { seq: position.seq.saturating_sub(1), ..position }
 }
 
-/// Reads receipts in a task of its own: reading a frame must not be cancelled half-way.
-fn read_receipts(mut stream: Receiver) -> mpsc::Receiver<Result<Receipt, SessionEnd>> {
+/// Reads receipts and the guest networks in a task of its own: reading a frame must not be cancelled half-way.
+fn read_receipts(
+    mut stream: Receiver,
+    spool: Spool,
+) -> mpsc::Receiver<Result<Receipt, SessionEnd>> {
     let (sender, receiver) = mpsc::channel(RECEIPTS_MAX);
     tokio::spawn(async move {
         loop {
@@ -224,6 +228,12 @@ fn read_receipts(mut stream: Receiver) -> mpsc::Receiver<Result<Receipt, Session
                 Err(cause) => Err(SessionEnd::Lost(cause.to_string())),
                 Ok(Some((_, frame))) => match Message::open(&frame) {
                     Ok(Message::Receipt(receipt)) => Ok(receipt),
+                    Ok(Message::Guests(ranges)) => {
+                        let (spool, guests) = (spool.clone(), GuestNetworks::decode(&ranges));
+                        // A spool that fails ends the lane by itself.
+                        let _ = offload::run(move || spool.set_guests(guests)).await;
+                        continue;
+                    }
                     Ok(Message::Refusal(refusal)) => {
                         Err(SessionEnd::Refused { reason: refusal.reason, detail: refusal.detail })
                     }

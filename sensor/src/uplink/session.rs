@@ -8,7 +8,7 @@ use tokio::time::timeout;
 use wardmesh_common::id::SensorId;
 use wardmesh_common::link::{Connection, Receiver, Sender, Stream};
 use wardmesh_common::wire::Lane;
-use wardmesh_common::wire::message::{Hello, Message, Reason, Welcome};
+use wardmesh_common::wire::message::{Hello, Message, READS_GUESTS, Reason, Welcome};
 use wardmesh_common::{clock, link};
 
 use super::{Uplink, lane, marks};
@@ -135,7 +135,7 @@ pub(super) async fn greet(
         held: epochs.held,
         tails,
         version_min: 1,
-        version_max: 1,
+        version_max: READS_GUESTS,
         compression: true,
         sent_at: at.as_nanos(),
         software: env!("CARGO_PKG_VERSION").to_owned(),

@@ -9,7 +9,6 @@
 //! is replaced, and reading resumes at the stored positions. The lines of the portion that was in
 //! progress are then sent one at a time.
 
-use std::io::PipeWriter;
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
@@ -44,6 +43,10 @@ pub(super) const ARCHIVES_MAX: usize = 8;
 /// Maximum archives in a stopping reader's final flush. If it sends more, all are discarded.
 const LAST_ARCHIVES_MAX: usize = 1_024;
 
+/// Begins the name of every source's marks. So many bytes of the hash of its path follow.
+const LOG_MARKS: &[u8] = b"log ";
+const SOURCE_BYTES: usize = 8;
+
 /// How a reader ended.
 enum Ended {
     /// The sensor is stopping.
@@ -53,22 +56,54 @@ enum Ended {
     Over(Option<Piece>),
 }
 
+/// The logs of one or more sources that may name the same files.
+pub(crate) struct Logs {
+    /// The first of those sources. Its path names the events' interface and the marks.
+    source: SourceConfig,
+    place: Place,
+}
+
+impl Logs {
+    /// Joins the sources that overlap, so that each file has one reader. One whose folder is gone is logged.
+    pub(crate) fn of(sources: impl IntoIterator<Item = SourceConfig>) -> Vec<Self> {
+        let mut all: Vec<Self> = Vec::new();
+        for source in sources {
+            match Place::of(source.tool, &source.path) {
+                Err(cause) => tracing::error!(%cause, "logs are not followed"),
+                Ok(place) => {
+                    let others = all.extract_if(.., |other| other.place.overlaps(&place));
+                    let mut joined = Vec::from_iter(others);
+                    joined.push(Self { source, place });
+                    all.extend(joined.into_iter().reduce(|first, next| Self {
+                        place: first.place.joined(next.place),
+                        ..first
+                    }));
+                }
+            }
+        }
+        all
+    }
+}
+
 impl Ward {
-    /// Follows a source's logs until the sensor stops.
+    /// Follows logs until the sensor stops.
     ///
     /// # Errors
-    /// [`WorkerError`] if the path is invalid, the spool failed, or no reader can be started.
+    /// [`WorkerError`] if the spool failed, or no reader can be started.
     pub(crate) fn follow(
         &self,
-        config: &SourceConfig,
+        Logs { source: config, place }: Logs,
         spool: &Spool,
         mut intake: Intake,
     ) -> Result<(), WorkerError> {
         let name = config.path.display().to_string();
-        let place = Place::of(config.tool, &config.path);
-        let place = place.map_err(|cause| WorkerError::Source(cause.to_string()))?;
         let marked = marks_of(&config.path);
         let mut tail = Tail::new(place, marked.clone(), &spool.marks(&marked)?);
+        let others = spool.marks(LOG_MARKS)?.into_iter().filter_map(|(name, value)| {
+            let (source, log) = name.split_at_checked(SOURCE_BYTES)?;
+            (!marked.ends_with(source)).then(|| (log.to_vec(), value))
+        });
+        tail.inherit(&Vec::from_iter(others));
         if let logs @ 1.. = tail.count_vanished() {
             tracing::warn!(
                 source = name,
@@ -83,11 +118,13 @@ impl Ward {
         loop {
             let failed = |cause| WorkerError::Start { name: name.clone(), cause };
             let leases = Leases::load(spool, &marked)?;
-            let (lines, feed) = std::io::pipe().map_err(failed)?;
+            let (lines, feed) = UnixStream::pair().map_err(failed)?;
+            // A stalled reader takes no lines.
+            feed.set_write_timeout(Some(ANSWER_MAX)).map_err(failed)?;
             let (kind, open) = (Kind::Logs(config.tool), OwnedFd::from(lines));
             let source = Source { name: name.clone(), kind, open };
             let (mut child, stream) = self.start(&source).map_err(failed)?;
-            // Close this copy of the pipe's read end, so that writes fail once the reader exits.
+            // Close this copy of the reader's end, so that writes fail once the reader exits.
             drop(source);
             let ended = self.feed(&stream, feed, leases, &mut tail, &mut intake);
             drop(stream);
@@ -110,7 +147,7 @@ impl Ward {
     fn feed(
         &self,
         stream: &UnixStream,
-        mut feed: PipeWriter,
+        mut feed: UnixStream,
         (mut leases, restored): (Leases, Vec<Portion>),
         tail: &mut Tail,
         intake: &mut Intake,
@@ -159,7 +196,7 @@ fn marks_of(path: &Path) -> Vec<u8> {
     // Normalise the path: drop a trailing slash and inner `.` components.
     let path: PathBuf = path.components().collect();
     let digest = Sha256::digest(path.as_os_str().as_encoded_bytes());
-    [b"log ", digest.get(..8).unwrap_or_default()].concat()
+    [LOG_MARKS, digest.get(..SOURCE_BYTES).unwrap_or_default()].concat()
 }
 
 /// Stores archives atomically with the read positions and leases. Returns false if the sensor
@@ -189,7 +226,7 @@ fn answer(stream: &UnixStream, sensor: SensorId, most: usize) -> Option<Vec<Arch
         match talk::receive(stream, sensor) {
             Ok(Some(Message::Archive(archive))) => archives.push(archive),
             Ok(Some(Message::Settled)) => return Some(archives),
-            Ok(Some(Message::Read(_) | Message::Clues(_)) | None) => return None,
+            Ok(Some(Message::Read(_) | Message::Clues(_) | Message::Alive) | None) => return None,
             Ok(Some(Message::Failed(cause))) => {
                 tracing::error!(cause, "logs cannot be read");
                 return None;

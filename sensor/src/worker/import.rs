@@ -16,8 +16,9 @@ use sha2::{Digest, Sha256};
 use super::follow::ARCHIVES_MAX;
 use super::{Kind, Source, Ward, WorkerError};
 use crate::batch::Archive;
+use crate::config::Speed;
 use crate::intake::Intake;
-use crate::reader::Outlet;
+use crate::reader::{Outlet, Read as Totals};
 use crate::spool::{Spool, SpoolError};
 
 /// The checkpoint of a file that was read to its end.
@@ -34,35 +35,48 @@ pub(crate) struct Import {
 
 impl Import {
     pub(crate) fn open(path: &Path) -> anyhow::Result<Self> {
-        let file = File::open(path).with_context(|| format!("cannot read {}", path.display()))?;
+        let file =
+            File::open(path).with_context(|| format!("{}: cannot be read", path.display()))?;
         anyhow::ensure!(file.metadata()?.is_file(), "{} is not a regular file", path.display());
         Ok(Self { path: path.to_owned(), file })
     }
 }
 
 impl Ward {
-    /// Spools the part of the capture that no earlier run has spooled.
-    pub(crate) fn import(&self, import: Import, spool: &Spool) -> Result<(), WorkerError> {
+    /// Spools the part of the capture that no earlier run has spooled. Returns `None` if that is nothing.
+    ///
+    /// The batches of a paced replay depend on timing, so only its end is a checkpoint.
+    pub(crate) fn import(
+        &self,
+        import: Import,
+        speed: Speed,
+        spool: &Spool,
+    ) -> Result<Option<Totals>, WorkerError> {
         let Import { path, file } = import;
         let unreadable = |cause| WorkerError::Source(format!("{}: {cause}", path.display()));
-        let Some(key) = self.checkpoint_key(&file).map_err(unreadable)? else { return Ok(()) };
+        let Some(key) = self.checkpoint_key(&file).map_err(unreadable)? else { return Ok(None) };
         let stored = spool.marks(&key)?.pop().and_then(|(_, value)| value.try_into().ok());
         let skip = stored.map_or(0, u64::from_le_bytes);
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         if skip == COMPLETE {
             tracing::info!(name, "capture skipped: it was imported before");
-            return Ok(());
+            return Ok(None);
         }
-        let source = Source { name, kind: Kind::Import(path), open: file.into() };
+        let is_paced = speed != Speed::Max && skip == 0;
+        let kind = if is_paced { Kind::File { path, speed } } else { Kind::Import(path) };
+        let source = Source { name, kind, open: file.into() };
         let intake =
             Intake::new(spool.clone(), true, Arc::clone(&self.losses), Arc::clone(&self.stop));
         let mut outlet =
             Checkpointed { ward: self, intake, key, skip, seen: 0, pending: Vec::new() };
-        let read = self.read(&source, &mut outlet)?;
+        let read = match is_paced {
+            true => self.read(&source, &mut outlet.intake)?,
+            false => self.read(&source, &mut outlet)?,
+        };
         if outlet.commit(COMPLETE)? {
             tracing::info!(name = source.name, packets = read.frames, "capture imported");
         }
-        Ok(())
+        Ok(Some(read))
     }
 
     /// Returns the checkpoint's key, made from the hash of the file's content, and rewinds the

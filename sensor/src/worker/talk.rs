@@ -38,6 +38,7 @@ const READ: u8 = 2;
 const FAILED: u8 = 3;
 const SETTLED: u8 = 4;
 const CLUES: u8 = 5;
+const ALIVE: u8 = 6;
 
 /// The startup message that tells a reader which source to read, and with which settings.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
@@ -68,7 +69,7 @@ pub(crate) enum Kind {
     Import(PathBuf),
     /// A network interface.
     Interface(crate::capture::live::Settings),
-    /// A pipe that carries log lines as [`crate::logs::Portion`]s.
+    /// A socket that carries log lines as [`crate::logs::Portion`]s.
     Logs(Tool),
     /// A UDP socket that accepts flow records from exporters in these networks.
     Netflow(Vec<crate::privacy::Prefix>),
@@ -83,6 +84,8 @@ pub(crate) enum Message {
     Clues(Archive),
     /// The reader has flushed its open batches for the input so far.
     Settled,
+    /// The reader of a live source still works.
+    Alive,
     /// The reader has finished, with these totals.
     Read(Read),
     /// The source cannot be read, for this reason.
@@ -172,6 +175,10 @@ impl Outlet for SocketOutlet {
     fn settle(&mut self) -> io::Result<()> {
         self.say(SETTLED, [&[], &[]])
     }
+
+    fn report_alive(&mut self) -> io::Result<()> {
+        self.say(ALIVE, [&[], &[]])
+    }
 }
 
 /// Reads and validates a reader's next message. Returns `None` at end of file.
@@ -198,6 +205,7 @@ pub(crate) fn receive(mut stream: &UnixStream, sensor: SensorId) -> io::Result<O
         ARCHIVE => archive(body, sensor).map(|archive| Some(Message::Archive(archive))),
         CLUES => archive(body, sensor).map(|clues| Some(Message::Clues(clues))),
         SETTLED => Ok(Some(Message::Settled)),
+        ALIVE => Ok(Some(Message::Alive)),
         READ => Ok(Some(Message::Read(serde_json::from_slice(&body)?))),
         FAILED => Ok(Some(Message::Failed(String::from_utf8_lossy(&body).into_owned()))),
         _ => Err(invalid("it says something unknown")),

@@ -89,7 +89,6 @@ const KEYS: &[&str] = &[
     "quic.alpn",
     "quic.version",
     "dtls.ja4",
-    "rdp.cookie",
     "rdp.security",
     "rdp.client_name",
     "http.method",

@@ -41,7 +41,6 @@ const COLUMNS: [(&str, &[Column]); 3] = [
     (
         "rdp.log",
         &[
-            ("cookie", "rdp.cookie", Side::Client),
             ("client_name", "rdp.client_name", Side::Client),
             ("security_protocol", "rdp.security", Side::Server),
         ],

@@ -139,9 +139,18 @@ impl Person {
         step: &str,
         fields: &[(&str, &str)],
     ) -> Answer {
+        self.submit(server, &format!("setup/{step}"), fields)
+    }
+
+    pub(super) fn submit(
+        &self,
+        server: &Server<'_>,
+        path: &str,
+        fields: &[(&str, &str)],
+    ) -> Answer {
         let csrf = self.open(server, "/console/setup").between("name=\"csrf\" value=\"", '"');
         let request = agent()
-            .post(format!("{}/console/setup/{step}", server.url()))
+            .post(format!("{}/console/{path}", server.url()))
             .header("cookie", &self.cookies);
         Answer::of(
             request

@@ -181,7 +181,7 @@ fn damage_to_the_data_folder_reaches_no_backup_and_no_recovery_file() {
 }
 
 #[test]
-fn the_latest_backup_alone_has_the_traffic_history_and_a_restore_brings_it_back() {
+fn every_backup_has_the_traffic_history_and_a_restore_brings_it_back() {
     let [old, new] = [(); 2].map(|()| Machine::new());
     let server = old.serve(&format!("{REPLAY} --backup-dir backups --backup-every 2s"));
     server.await_events(old.expected_events());
@@ -189,17 +189,21 @@ fn the_latest_backup_alone_has_the_traffic_history_and_a_restore_brings_it_back(
         let all = fs::read_dir(old.path("backups")).unwrap().map(|entry| entry.unwrap().path());
         Vec::from_iter(all.filter(|file| file.to_string_lossy().ends_with(ending)))
     };
-    let before = files(".snapshot").len();
-    wait_until("further backups", || files(".snapshot").len() >= before + 3);
+    let before = files(".snapshot.age").len();
+    wait_until("further backups", || files(".snapshot.age").len() >= before + 3);
     let flows = |server: &Server<'_>| {
         server.get("flows?since=2001-01-01T00:00:00Z&limit=1000")["data"].as_array().unwrap().len()
     };
     let count = flows(&server);
     server.stop();
     let histories = files(".rollups");
-    assert!(count > 0 && histories.len() <= 2, "a stop may interrupt the deletion: {histories:?}");
+    assert!(
+        count > 0 && histories.len() + 1 >= files(".snapshot.age").len(),
+        "a stop may interrupt one: {histories:?}"
+    );
+    fs::copy(old.path("data/backup-key.txt"), new.path("key")).unwrap();
     let backup = histories.into_iter().max().unwrap().with_extension("");
-    let server = new.serve(&format!("{LISTEN} --restore {}", backup.display()));
+    let server = new.serve(&format!("{LISTEN} --identity key --restore {}", backup.display()));
     assert_eq!(flows(&server), count);
     assert!(!new.read("stderr").contains("no traffic history"));
 }
@@ -232,8 +236,12 @@ fn an_attack_right_after_a_restore_is_found() {
     }
     server.stop();
     let backup = latest().unwrap().with_extension("");
-    let server =
-        new.serve(&format!("{} --restore {}", replay("spread-from-rdp-user"), backup.display()));
+    fs::copy(old.path("data/backup-key.txt"), new.path("key")).unwrap();
+    let server = new.serve(&format!(
+        "{} --identity key --restore {}",
+        replay("spread-from-rdp-user"),
+        backup.display()
+    ));
     wait_until("the attack", || has(&server, "rule=remote-administration&severity=high"));
 }
 
@@ -243,10 +251,14 @@ fn a_history_that_cannot_be_copied_is_a_warning_and_the_backup_succeeds() {
     let now = wardmesh_common::clock::now();
     for second in 0..300 {
         let time = now.plus(std::time::Duration::from_secs(second)).to_rfc3339_millis();
-        let name = format!("backups/wardmesh-{time:.19}Z.snapshot.rollups/taken").replace(':', "");
+        let name =
+            format!("backups/wardmesh-{time:.19}Z.snapshot.age.rollups/taken").replace(':', "");
         fs::create_dir_all(machine.path(&name)).unwrap();
     }
-    let server = machine.serve(&format!("{REPLAY} --backup-dir backups --backup-every 2s"));
+    let key = new_key(&machine);
+    let server = machine.serve(&format!(
+        "{REPLAY} --backup-dir backups --backup-every 2s --backup-recipient {key}"
+    ));
     wait_until("the warning", || {
         server.get("faults").to_string().contains("has no traffic history")
     });

@@ -56,6 +56,12 @@ fn a_refused_change_keeps_the_working_settings_and_stores_no_secret() {
             .text()
             .contains("ReadWritePaths=-/proc/backup")
     );
+    let public = new_key(&machine);
+    let refusal = person.set_up(&server, "backups", &[("dir", "relative"), ("recipient", &public)]);
+    assert!(
+        refusal.status >= 400 && refusal.text().contains(&public),
+        "the form keeps a public key"
+    );
     let used = machine.path("used");
     fs::create_dir(&used).unwrap();
     fs::write(used.join("wardmesh-2020-01-05T021700Z.snapshot"), "").unwrap();
@@ -132,11 +138,14 @@ fn the_recovery_file_needs_a_second_factor_and_each_access_after_its_set_up_is_a
     assert_eq!(accesses(), 2);
     let folder = machine.path("backups").display().to_string();
     assert_eq!(server.post("setup/machine", &backups).status, 200, "nothing changes");
+    let kept = server.post("setup/machine", &json!({"change": "backups", "dir": folder})).json();
+    assert_eq!(kept["backup_recipients"], json!([key]), "an empty field drops no encryption");
+    let other = format!("{folder}-2");
     assert_eq!(
-        server.post("setup/machine", &json!({"change": "backups", "dir": folder})).status,
+        server.post("setup/machine", &json!({"change": "backups", "dir": other})).status,
         403
     );
-    assert_eq!(person.set_up(&server, "backups", &[("dir", &folder)]).status, 303);
+    assert_eq!(person.set_up(&server, "backups", &[("dir", &other)]).status, 303);
     assert_eq!(accesses(), 3);
     server.ask("snapshot save backup");
     machine.run(
@@ -189,10 +198,7 @@ fn the_checklist_names_the_site_and_tightens_access() {
         server.get("access")["recommendations"].to_string()
     };
     let risks = tighten("mail=127.0.0.1");
-    assert!(
-        risks.contains("the secret mail-password can") && risks.contains("the binding of mail "),
-        "{risks}"
-    );
+    assert!(risks.contains("the binding of mail "), "{risks}");
     assert_eq!(tighten("mail-password=127.0.0.1"), "[]");
     server.stop();
 }

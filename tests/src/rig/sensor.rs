@@ -60,6 +60,7 @@ impl Post {
         let transport = ["quic", "auto", "tcp"][(number + number / 3) % 3];
         launcher.push(format!("WARDMESH__UPLINK__TRANSPORT={transport}").into());
         launcher.push("WARDMESH__UPLINK__PROXY=".into());
+        launcher.push("WARDMESH_REPLAY_AGAIN=true".into());
         let files = mesh.add_sensor(name, site, &vec![capture; ROUNDS])?;
         let book = Mutex::new(Book::of(files.ledger.clone()));
         let (child, claimed) = (Mutex::new(None), AtomicBool::new(false));

@@ -58,6 +58,7 @@ def status(thing, objects, failing):
     if thing["kind"] == "StatefulSet":
         founded = any("init" in json.dumps(other) for other in objects if other["kind"] == "Job")
         count, ready = thing["spec"]["replicas"], thing["spec"]["replicas"] if founded else 0
+        ready -= sum(f"{thing['metadata']['name']}-{ordinal}" in failing for ordinal in range(ready))
         return {"observedGeneration": 1, "replicas": count, "readyReplicas": ready, "availableReplicas": ready,
                 "currentReplicas": count, "updatedReplicas": count, "currentRevision": "1", "updateRevision": "1"}
     if thing["kind"] == "DaemonSet":
@@ -83,7 +84,7 @@ def description(version):
 
 class Cluster:
     """Objects by kind and name, in one namespace whose pod security is `restricted` or `privileged`. `failing` names Jobs
-    that fail, `log` has each change in its order."""
+    and nodes that fail, `log` has each change in its order."""
 
     def __init__(self, security):
         self.security, self.lock = security, threading.Lock()

@@ -34,6 +34,10 @@ def replicas(cluster):
     return cluster.objects["StatefulSet", "wardmesh"]["spec"]["replicas"]
 
 
+def founders(cluster):
+    return [name for name in cluster.names("Job") if "backup" not in name]
+
+
 def connect(cluster):
     return helm.Config(kube_apiserver=cluster.address, storage_driver="memory", namespace="wardmesh", qps=1000,
                        burst_limit=1000)
@@ -44,9 +48,9 @@ def grows_and_shrinks(later):
     with Cluster("restricted") as cluster, connect(cluster) as api:
         # Nodes are ready only once a Job has founded the cluster: waiting for them first would never end.
         api.install(AGGREGATOR, "wardmesh", {}, wait="watcher", timeout=60)
-        first = cluster.names("Job")
+        first = founders(cluster)
         api.upgrade(later, "wardmesh", {"replicaCount": 5}, wait="watcher", timeout=60)
-        if len(first) != 1 or len(cluster.names("Job")) != 1 or cluster.names("Job") == first:
+        if len(first) != 1 or len(founders(cluster)) != 1 or founders(cluster) == first:
             yield f"new nodes are taken in by no Job of their own: {first}, {cluster.names('Job')}"
         cluster.failing = {"wardmesh-prune"}
         if "prune" not in refusal(api.upgrade, later, "wardmesh", {"replicaCount": 3}, timeout=20) or replicas(cluster) != 5:
@@ -81,6 +85,22 @@ def goes_back_and_ends(later):
             yield f"uninstalled, there is still {left}"
 
 
+def keeps_its_quorum(later):
+    """Pod 0 is down. Only an upgrade that is named as the repair restarts another."""
+    with Cluster("restricted") as cluster, connect(cluster) as api:
+        api.install(AGGREGATOR, "wardmesh", {}, timeout=60)
+        cluster.failing, before = {"wardmesh-0"}, len(cluster.log)
+        if "repairRevision=2" not in refusal(api.upgrade, later, "wardmesh", {}, timeout=20) or cluster.log[before:]:
+            yield "an upgrade restarts pods while pod 0 is down"
+        api.upgrade(later, "wardmesh", {"repairRevision": 2}, timeout=60)
+        if "repairRevision=3" not in refusal(api.upgrade, AGGREGATOR, "wardmesh", {"repairRevision": 2}, timeout=20):
+            yield "a reused value makes a later upgrade a repair"
+        cluster.failing = {"wardmesh-2"}
+        cluster.objects["Pod", "wardmesh-2"] = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "wardmesh-2"}}
+        if refused := refusal(api.upgrade, AGGREGATOR, "wardmesh", {}, timeout=60):
+            yield f"a failed canary cannot be replaced: {refused}"
+
+
 def sensors_need_a_namespace_that_lets_them():
     with Cluster("restricted") as cluster, connect(cluster) as api:
         if "hostNetwork" not in refusal(api.install, SENSOR, "wardmesh", {}, timeout=20):
@@ -97,4 +117,5 @@ def faults():
         later = next_version(pathlib.Path(folder))
         yield from grows_and_shrinks(later)
         yield from goes_back_and_ends(later)
+        yield from keeps_its_quorum(later)
     yield from sensors_need_a_namespace_that_lets_them()

@@ -312,6 +312,12 @@ scenario("a clinic is set up in the browser", async () => {
   const [sink] = (await read("sinks")).data;
   assert.deepEqual([sink.min_severity, sink.topics.includes("digest")], ["medium", true]);
   await step("backups", { Folder: `${directory}/clinic-backups` }, "Back up now and daily");
+  await openChecklist();
+  await page.locator("#backups > details").evaluate((details) => (details.open = true));
+  const [key] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Download the key" }).click()]);
+  assert.match(readFileSync(await key.path(), "utf8"), /^AGE-SECRET-KEY-1/m);
+  await page.getByLabel("The key is saved").check();
+  await Promise.all([page.waitForNavigation(), page.getByRole("button", { name: "Delete the key from this server" }).click()]);
   for (const id of ["site", "networks", "scanners", "mail", "backups"]) await done(id);
   const stored = readdirSync(`${directory}/clinic/node`, { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
   assert.deepEqual(stored.filter((one) => readFileSync(`${one.parentPath ?? one.path}/${one.name}`).includes(PASSWORD)), []);

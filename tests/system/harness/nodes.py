@@ -1,6 +1,9 @@
 """Aggregator processes on loopback, each of which can be restarted on another build."""
 
+import functools
 import json
+import mmap
+import re
 import subprocess
 import urllib.parse
 import urllib.request
@@ -21,6 +24,12 @@ until = Waiter(TIMEOUT, pause=0.2, tolerated=(OSError,))
 def run(*command: str | Path) -> str:
     """Return a program's standard output."""
     return Runner(3 * TIMEOUT, ENVIRONMENT)(command)
+
+
+@functools.cache
+def knows_loopback_key(program: Path) -> bool:
+    with program.open("rb") as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as content:
+        return content.find(b"trust_loopback") >= 0
 
 
 class Node:
@@ -51,13 +60,18 @@ class Node:
             "FAKETIME_DISABLE_SHM": "1",
         }
 
+    def loopback_trust(self, program: Path) -> dict[str, str]:
+        """Lets callers do without a token, unless sign-in is set up. Early releases refuse the key, and need none."""
+        has_sign_in = re.search("trust_loopback|admin_token|client_id|require_mfa", self.config.read_text())
+        return {"WARDMESH__HTTP__TRUST_LOOPBACK": "true"} if knows_loopback_key(program) and not has_sign_in else {}
+
     def spawn(self, build: Path) -> subprocess.Popen[bytes]:
         """Replace the running process, if any, with one of `build`."""
         if self.process and self.process.returncode is None:
             self.stop()
         with self.log.open("a") as log:
             command = (build / "wardmesh-aggregator", "run", "--config", self.config)
-            self.process = subprocess.Popen(command, env=self.environment, stdout=log, stderr=log)
+            self.process = subprocess.Popen(command, env=self.environment | self.loopback_trust(command[0]), stdout=log, stderr=log)
         return self.process
 
     def start(self, build: Path, probe: str = "readyz") -> None:

@@ -179,7 +179,10 @@ impl Api {
     /// Whether direct requests from an address need no credentials.
     pub(super) fn trusts(&self, peer: Option<IpAddr>) -> bool {
         peer.is_some_and(|ip| ip.to_canonical().is_loopback())
-            && self.sign_in.trusts_loopback(self.backend.founder().is_some())
+            && self.sign_in.trusts_loopback(|| {
+                // A restarted node knows its members before it has replayed its state.
+                self.backend.founder().is_none() && self.backend.status().members.is_empty()
+            })
     }
 
     /// The user of a JWT from the identity provider.

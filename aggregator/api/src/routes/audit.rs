@@ -2,10 +2,13 @@
 
 use data_encoding::HEXLOWER;
 use wardmesh_analysis::summary::display_name;
-use wardmesh_domain::state::audit::AuditEntry;
+use wardmesh_domain::state::audit::{AuditEntry, AuditRecord};
+use wardmesh_store::Store;
+use wardmesh_store::audit::AuditFiles;
 
 use crate::http::page::take;
 use crate::http::permits::Permit;
+use crate::query::consistency::RETRY;
 use crate::query::format::given;
 use crate::query::view::Pinned;
 use crate::routes::prelude::*;
@@ -56,8 +59,8 @@ struct DeedView {
 }
 
 impl DeedView {
-    fn of(view: &Pinned<'_>, deed: &AuditEntry) -> Self {
-        let provenance = view.provenance(deed);
+    fn of(view: &Pinned<'_>, record: &AuditRecord) -> Self {
+        let (deed, provenance) = (&record.entry, record.provenance.as_ref());
         Self {
             tenant: deed.tenant.to_string(),
             number: deed.place,
@@ -82,10 +85,25 @@ impl DeedView {
     }
 }
 
+/// The node's audit files, unless it is still fetching them. `retained` is the number of the state's oldest entry.
+pub(super) fn files(api: &Api, retained: u64) -> Result<Option<&AuditFiles>, Problem> {
+    let files = api.backend.store().and_then(Store::audit);
+    if files.is_some_and(|files| files.awaits_peers(retained)) {
+        let detail = "This node is still fetching older audit entries from the others.";
+        return Err(Problem::new(&kinds::UNAVAILABLE, detail).retry_after(RETRY));
+    }
+    Ok(files)
+}
+
+pub(super) fn unreadable(cause: &std::io::Error) -> Problem {
+    Problem::new(&kinds::UNAVAILABLE, format!("The audit log cannot be read: {cause}.")).hint(
+        "If a file is damaged, move it away and restart the node, which fetches it from another.",
+    )
+}
+
 /// List audit log entries
 ///
-/// Returns changes and denied requests, newest first. The cluster retains the latest 65,536 entries
-/// across all tenants.
+/// Returns changes and denied requests, newest first. They are kept for `retention.audit_days`, by default six years.
 #[describe(tag = "audit", operation_id = "list_audit_entries",
     params(("about" = Option<Vec<String>>, Query, description = "Filter by target resource ID."),
         ("by" = Option<Vec<String>>, Query, description = "Filter by actor."),
@@ -94,19 +112,40 @@ impl DeedView {
     responses((status = 200, body = List<DeedView>)))]
 async fn list(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
+    let node = api.clone();
     api.read_pinned(asked, move |state, asked| {
         let parameters = asked.parameters();
         let [about, by, what] =
             ["about", "by", "what"].map(|name| parameters.all(name).collect::<Vec<_>>());
         let any = |wanted: &[&str], is: &str| wanted.is_empty() || wanted.contains(&is);
         let before = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
-        let taken = take(
-            state.audit_entries(before),
-            (paging.limit, usize::MAX),
-            |deed| deed.place.to_be_bytes().to_vec(),
-            |deed| any(&about, &deed.about) && any(&by, &deed.by) && any(&what, &deed.what),
-            |deed| DeedView::of(state, deed),
-        );
+        let copy = |entry: &AuditEntry| AuditRecord {
+            entry: entry.clone(),
+            provenance: state.provenance(entry).cloned(),
+        };
+        let page_of = |records: &mut dyn Iterator<Item = AuditRecord>| {
+            take(
+                records,
+                (paging.limit, usize::MAX),
+                |record| record.entry.place.to_be_bytes().to_vec(),
+                |AuditRecord { entry, .. }| {
+                    any(&about, &entry.about) && any(&by, &entry.by) && any(&what, &entry.what)
+                },
+                |record| DeedView::of(state, record),
+            )
+        };
+        let (tenant, retained) = (&asked.principal.tenant, state.retained_audit_from());
+        let (files, unready) = match files(&node, retained) {
+            Ok(files) => (files, None),
+            Err(problem) => (None, Some(Err(problem))),
+        };
+        let older = files.into_iter().flat_map(|files| files.entries(tenant, retained, before));
+        let older = older.map(|record| record.map_err(|cause| unreadable(&cause))).chain(unready);
+        let mut failure = None;
+        let older =
+            older.map_while(|record| record.map_err(|problem| failure = Some(problem)).ok());
+        let taken = page_of(&mut state.audit_entries(before).map(copy).chain(older));
+        failure.map_or(Ok(()), Err)?;
         let page = paging.page(taken.last, None, None);
         Ok(fresh.list(asked, taken.items, page, fresh.meta(state)))
     })

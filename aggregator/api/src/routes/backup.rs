@@ -12,8 +12,10 @@ use tokio::sync::OwnedSemaphorePermit;
 use wardmesh_domain::documents::BackupSchedule;
 use wardmesh_domain::documents::LatestBackup;
 use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_store::audit::AuditBundle;
 use wardmesh_store::rollups::Bundle;
 
+use super::audit;
 use super::members::built;
 use crate::backend::Backup;
 use crate::http::body;
@@ -25,6 +27,7 @@ operations! {
     GET "/api/v1/cluster/snapshot" => save: RUN, Cluster, Page, Seconds, ByHandler, Bearer;
     GET "/api/v1/cluster/archive" => save_archive: RUN, Cluster, Page, Seconds, ByHandler, Bearer;
     GET "/api/v1/cluster/rollups" => save_rollups: RUN, Cluster, Page, Seconds, ByHandler, Bearer;
+    GET "/api/v1/cluster/audit" => save_audit: RUN, Cluster, Page, Seconds, ByHandler, Bearer;
     POST "/api/v1/cluster/backups" => report: RUN, Cluster, Page, Seconds, Never, Bearer;
 }
 
@@ -65,6 +68,32 @@ async fn save_rollups(api: Api, asked: Asked) -> Reply {
     };
     let bundle = aside(move || Bundle::of(node.rollups()?, cluster).map_err(failed)).await??;
     api.record_export(&asked.principal, "the traffic rollups".to_owned(), String::new());
+    let length = bundle.length();
+    let file = Arc::new(move |buffer: &mut [u8], offset| bundle.read_at(buffer, offset));
+    Ok(download(Backup { index, length, file }, permit, || ()))
+}
+
+/// Download the older audit log for backup
+///
+/// Returns the entries that a snapshot no longer holds, for all tenants, as one checksummed file.
+#[describe(tag = "cluster", operation_id = "save_audit",
+    params(ReadParameters),
+    responses((status = 200, body = String, content_type = "application/octet-stream"),
+        (status = 204, description = "A snapshot holds the whole audit log.")))]
+async fn save_audit(api: Api, asked: Asked) -> Reply {
+    api.freshen(&asked, Consistency::Local).await?;
+    let (permit, node, index) = (api.scanner()?, api.clone(), api.view(&asked).applied());
+    let cluster = api.view(&asked).cluster().ok_or_else(Problem::not_initialised)?;
+    let caller = asked.principal.clone();
+    let bundle = api.read_pinned(asked, move |state, _| {
+        let retained = state.retained_audit_from();
+        let Some(files) = audit::files(&node, retained)? else { return Ok(None) };
+        AuditBundle::of(files, cluster, retained).map_err(|cause| audit::unreadable(&cause))
+    });
+    let Some(bundle) = bundle.await? else {
+        return Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()));
+    };
+    api.record_export(&caller, "the older audit log".to_owned(), String::new());
     let length = bundle.length();
     let file = Arc::new(move |buffer: &mut [u8], offset| bundle.read_at(buffer, offset));
     Ok(download(Backup { index, length, file }, permit, || ()))

@@ -24,6 +24,8 @@ operations! {
 struct CaptureSupport {
     /// True for `wardmesh serve` while it captures on no interface.
     accepted: bool,
+    /// The site of the built-in sensor, at which a capture's devices appear.
+    site: Option<String>,
 }
 
 /// The result of an upload.
@@ -39,8 +41,12 @@ struct CaptureImport {
     responses((status = 200, body = CaptureSupport)))]
 async fn support(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
-    let support = CaptureSupport { accepted: folder(&api).is_some() };
+    let support = CaptureSupport { accepted: folder(&api).is_some(), site: own_site(&api) };
     Ok(fresh.one(api.view(&asked).applied(), support))
+}
+
+fn own_site(api: &Api) -> Option<String> {
+    api.backend.machine().map(|machine| machine.status().site)
 }
 
 /// Reading an upload would interrupt a live capture.
@@ -54,6 +60,7 @@ fn folder(api: &Api) -> Option<&Path> {
 ///
 /// The built-in sensor reads it, and then deletes it.
 #[describe(tag = "sensors", operation_id = "import_capture",
+    params(("site" = Option<String>, Query, description = "Refuse the capture unless this is the built-in sensor's site.")),
     request_body(description = "A pcap or pcapng file of at most 50 MiB.", content((String = "application/octet-stream"))),
     responses((status = 200, body = CaptureImport)))]
 async fn import(
@@ -68,6 +75,16 @@ async fn import(
         )
         .hint("Run 'wardmesh sensor replay FILE' on a sensor.")
     };
+    let wanted = asked.parameters().read::<SiteId>("site")?;
+    if let Some((wanted, own)) =
+        wanted.zip(own_site(&api)).filter(|(wanted, own)| wanted.as_str() != own)
+    {
+        let detail = format!(
+            "This server reads captures only for its own site, {own}, and not for {wanted}."
+        );
+        return Err(Problem::new(&kinds::REFUSED, detail)
+            .hint("Run 'wardmesh sensor replay FILE' on a sensor of that site."));
+    }
     let name = HEXLOWER.encode(&Sha256::digest(&bytes)[..16]);
     let path = folder(&api).ok_or_else(refusal)?.join(&name).with_extension("pcap");
     let result = path.with_extension("result");

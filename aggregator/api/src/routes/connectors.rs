@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use wardmesh_connectors::client::{self, Client};
 use wardmesh_connectors::inventories;
 use wardmesh_connectors::sinks::health::connector_key;
+use wardmesh_connectors::sinks::outlets::Outlet;
 use wardmesh_connectors::tickets::Options;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::alerts::Alerts;
@@ -260,6 +261,13 @@ async fn add(api: Api, asked: Asked, Body(mut new): Body<NewConnector>) -> Reply
     let name = settings.name.clone();
     let environment = api.backend.delivery();
     let tenant = asked.principal.tenant.clone();
+    let stored_secret = if secret.is_some() { &None } else { &settings.secret_file };
+    api.check_binding(Outlet::new(
+        &tenant,
+        &name,
+        [stored_secret, &settings.url, &settings.url_file],
+    ))
+    .await?;
     let checked = aside(move || {
         Client::trying(&environment, &tenant, &settings, secret).map(|_| Box::new(settings))
     });
@@ -287,6 +295,7 @@ async fn add(api: Api, asked: Asked, Body(mut new): Body<NewConnector>) -> Reply
     params(("name" = String, Path, description = "Connector name.")),
     responses((status = 204, description = "The connector is removed.")))]
 async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+    api.bind_secrets().await?;
     let removed = commit(
         &api,
         &asked,

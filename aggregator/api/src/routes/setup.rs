@@ -28,6 +28,7 @@ operations! {
     GET "/api/v1/setup" => show: RULE, Tenant, Page, Seconds, Never, Bearer;
     PUT "/api/v1/setup" => skip: RULE, Tenant, Page, Seconds, Never, Bearer;
     POST "/api/v1/setup/machine" => change_machine: RULE, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/setup/backup-key" => backup_key: RULE, Cluster, Page, Seconds, Never, Bearer;
     POST "/api/v1/setup/recovery-file" => recovery_file: RULE, Cluster, Page, Seconds, Never, Bearer;
 }
 
@@ -92,6 +93,15 @@ async fn change_machine(
     Body(change): Body<MachineChange>,
 ) -> Result<Json<MachineStatus>, Problem> {
     Ok(Json(api.change_machine(&asked, change).await?))
+}
+
+/// Download the private key that serve made for its backups
+///
+/// Needs a console session with a second factor. Returns 409 after the change `backup_key_saved`.
+#[describe(tag = "cluster", operation_id = "download_backup_key",
+    responses((status = 200, content((Vec<u8> = "application/octet-stream")))))]
+async fn backup_key(api: Api, asked: Asked) -> Reply {
+    Ok(api.download_backup_key(&asked).await?.into_bytes().into_response())
 }
 
 /// Download the encrypted recovery file of serve

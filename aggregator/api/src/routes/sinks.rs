@@ -1,7 +1,10 @@
 //! `/sinks`: the destinations of notifications.
 
+use std::time::Duration;
+
 use wardmesh_common::clock;
 use wardmesh_connectors::sinks::message::Message;
+use wardmesh_connectors::sinks::outlets::Outlet;
 use wardmesh_connectors::sinks::settings;
 use wardmesh_connectors::sinks::transport::Sender;
 use wardmesh_domain::state::Feature;
@@ -22,6 +25,9 @@ operations! {
     DELETE "/api/v1/sinks/{name}" => remove: RULE, Tenant, Page, Seconds, Never, Bearer;
     POST "/api/v1/sinks/{name}/test" => send_test: RULE, Tenant, Page, Minutes, Never, Bearer;
 }
+
+/// A test answers within this time, before a client's default timeout.
+const TEST_WITHIN: Duration = Duration::from_secs(20);
 
 /// A destination for notifications.
 #[derive(Deserialize, ToSchema)]
@@ -159,6 +165,9 @@ struct SinkTest {
     key: String,
     /// Node that sent it.
     node: String,
+    /// What is left to check, if the receiver accepts a message before it posts it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    note: Option<&'static str>,
 }
 
 pub(super) fn choice<T: Copy>(
@@ -258,6 +267,10 @@ async fn add(api: Api, asked: Asked, Body(mut new): Body<NewSink>) -> Reply {
         .map(|value| secret_change(&api, &asked, add.settings.secret_file.clone(), value))
         .transpose()?;
     let trial = secret.map(|text| text.trim().to_owned());
+    let Settings { name, secret_file, url, url_file, .. } = &add.settings;
+    let stored_secret = if trial.is_some() { &None } else { secret_file };
+    api.check_binding(Outlet::new(&asked.principal.tenant, name, [stored_secret, url, url_file]))
+        .await?;
     if is_tested {
         deliver_test(&api, &asked, add.settings.clone(), trial.clone()).await.map_err(
             |problem| {
@@ -276,7 +289,7 @@ async fn add(api: Api, asked: Asked, Body(mut new): Body<NewSink>) -> Reply {
     Ok(stored)
 }
 
-/// Stores the secret of a sink or a connector that was just saved. If that fails, `undo` takes the settings back.
+/// Stores and binds the secret of a sink or a connector that was just saved. If that fails, `undo` takes the settings back.
 pub(super) async fn store_secret(
     api: &Api,
     asked: &Asked,
@@ -289,7 +302,7 @@ pub(super) async fn store_secret(
         api.decide(asked, "its secret was not stored".to_owned(), undo).await?;
         return Err(refusal.into());
     }
-    Ok(())
+    Ok(api.bind_secrets().await?)
 }
 
 /// The change that stores a secret in a file.
@@ -409,6 +422,7 @@ async fn store(api: &Api, asked: &Asked, add: AddSink, trial_secret: Option<Stri
     params(("name" = String, Path, description = "Sink name.")),
     responses((status = 204, description = "The sink is removed.")))]
 async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+    api.bind_secrets().await?;
     let (receipt, index) =
         api.decide(&asked, String::new(), Intent::RemoveSink(name.clone())).await?;
     decided(receipt, "sink", name)?;
@@ -450,15 +464,25 @@ async fn deliver_test(
     let message = Message::test(&tenant, &name, &environment.link_url, clock::now());
     let key = message.key.clone();
     let node = environment.node.clone();
-    match aside(move || {
-        Sender::new(environment, tenant, settings).trying(trial_secret).send(&[message])
-    })
-    .await?
+    let note = (settings.format == Format::Teams).then_some(
+        "Look for it in the channel: Teams accepts a message before its workflow posts it.",
+    );
+    let mut sender = Sender::new(environment, tenant, settings).trying(trial_secret);
+    let (server, mut sender) = aside(move || (sender.server(), sender)).await?;
+    let cause = match tokio::time::timeout(TEST_WITHIN, aside(move || sender.send(&[message])))
+        .await
     {
-        Ok(()) => Ok(SinkTest { name, key, node }),
-        Err(failure) => Err(Problem::new(
-            &kinds::DELIVERY_FAILED,
-            format!("Node {node} cannot deliver to sink '{name}': {}.", failure.cause),
-        )),
-    }
+        Ok(sent) => match sent? {
+            Ok(()) => return Ok(SinkTest { name, key, node, note }),
+            Err(failure) => failure.cause,
+        },
+        Err(_) => format!(
+            "{server} did not answer within {} seconds; check that firewalls admit this port, and that the scheme fits it",
+            TEST_WITHIN.as_secs()
+        ),
+    };
+    Err(Problem::new(
+        &kinds::DELIVERY_FAILED,
+        format!("Node {node} cannot deliver to sink '{name}': {cause}."),
+    ))
 }

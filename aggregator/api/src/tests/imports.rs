@@ -354,3 +354,48 @@ async fn a_report_of_unknown_length_counts_only_if_it_arrives_whole() {
     let answer = upload(rows()).await.json();
     assert_eq!([&answer["added"], &answer["results"]], [1, 1], "{answer}");
 }
+
+fn pumps(tags: std::ops::Range<u32>, location: &str) -> String {
+    String::from("tag,location\n")
+        + &String::from_iter(tags.map(|tag| format!("P-{tag},{location}\n")))
+}
+
+#[tokio::test]
+async fn an_import_that_removes_over_a_tenth_stops_and_names_what_would_go() {
+    let hospital = Hospital::empty();
+    let entries = async || {
+        hospital.0.fetch("/api/v1/devices/lists").await.json()["data"][0]["entries"].clone()
+    };
+    hospital.import("", pumps(10..40, "Ward")).await;
+    let refusal = hospital.import("", pumps(50..53, "Ward")).await;
+    refusal.is_problem(409, "refused");
+    assert!(refusal.text.contains("lacks 30 of its 30 entries (P-10, P-11"), "{}", refusal.text);
+    let preview = hospital.import("dry_run=true", pumps(50..53, "Ward")).await.json();
+    assert_eq!((&preview["removed"], &preview["needs_allow_removals"]), (&json!(30), &json!(true)));
+    hospital.import("", pumps(14..40, "Ward")).await.is_problem(409, "refused");
+    hospital.import("", pumps(10..40, "")).await.is_problem(409, "refused");
+    assert_eq!(entries().await, 30);
+    assert_eq!(hospital.import("", pumps(13..40, "Ward")).await.json()["removed"], 3);
+    hospital.import("allow_removals=true", pumps(50..53, "Ward")).await;
+    assert_eq!(entries().await, 3);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_list_whose_import_was_cut_off_is_incomplete_until_one_finishes() {
+    let hospital = Hospital::empty();
+    let is_marked = async || {
+        let list = hospital.0.fetch("/api/v1/devices/lists").await.json()["data"][0].take();
+        let has_fault = hospital.0.fetch("/api/v1/faults").await.text.contains("is incomplete");
+        assert_eq!(list["incomplete"], has_fault);
+        has_fault
+    };
+    hospital.import("", pumps(0..2_100, "Old")).await;
+    for (proposals, location, is_cut) in [(1, "A", false), (2, "B", true), (4, "C", true)] {
+        *hospital.1.proposals_left.lock() = Some(proposals);
+        assert!(hospital.import("", pumps(0..2_100, location)).await.status >= 500);
+        assert_eq!(is_marked().await, is_cut, "{proposals}");
+        *hospital.1.proposals_left.lock() = None;
+        assert_eq!(hospital.import("", pumps(0..2_100, location)).await.status, 200);
+        assert!(!is_marked().await, "{proposals}");
+    }
+}

@@ -60,7 +60,7 @@ async fn a_parameter_has_an_enum_exactly_when_the_parser_has_one() {
             assert_eq!(enum_of(&parameter["schema"]), parsed, "{url}");
             // The fake has no archive files, and its caller is no person.
             let status = match path {
-                "/api/v1/cluster/archive" => 204,
+                "/api/v1/cluster/archive" | "/api/v1/cluster/audit" => 204,
                 "/api/v1/account" => 404,
                 _ => 200,
             };

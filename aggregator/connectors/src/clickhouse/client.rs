@@ -64,7 +64,7 @@ impl Client {
         let trust = Trust::load(config.ca_file.as_deref())?;
         let urls = std::iter::once(&config.url).chain(&config.fallback_urls).map(|url| &url.0);
         for url in urls.clone().filter(|url| url.scheme() == "http" && !is_loopback(url)) {
-            tracing::warn!(%url, "events and the password reach ClickHouse unencrypted");
+            tracing::warn!(%url, "events reach ClickHouse unencrypted");
         }
         let client = Self {
             newer: urls.clone().map(|_| AtomicUsize::new(usize::MAX)).collect(),
@@ -119,6 +119,10 @@ impl Client {
         timeout: Duration,
     ) -> Result<Vec<u8>, HistoryError> {
         let authorization = self.authorization().map_err(HistoryError)?;
+        if self.password_file.is_some() {
+            let mut urls = self.servers.iter().map(|(url, _)| url);
+            urls.try_for_each(crate::outbound::check_encrypted).map_err(HistoryError)?;
+        }
         let (began, mut failures) = (Instant::now(), Vec::new());
         let servers = self.servers.iter().enumerate().cycle();
         for (number, (url, agent)) in

@@ -58,12 +58,12 @@ pub fn review(state: &State, tenant: &TenantId) -> Alerts {
             .map(|(_, cause)| format!("Connector {name} is failing: {cause:.300}"));
         set(connector_key(name), Severity::Medium, fault);
     }
-    let delivered = sinks().filter_map(|sink| sink.progress.cursor.audit).max().unwrap_or(0);
-    let is_at_risk =
-        state.retained_audit_entries().end.saturating_sub(delivered) >= AUDIT_BACKLOG_MAX;
+    let delivered = sinks().filter_map(|sink| sink.progress.cursor.audit).max();
+    let backlog = delivered.map(|next| state.retained_audit_entries().end.saturating_sub(next));
+    let is_at_risk = backlog >= Some(AUDIT_BACKLOG_MAX);
     let title = || {
         format!(
-            "The audit log keeps {AUDIT_ENTRIES_MAX} entries, and no sink has received the oldest, which are overwritten next"
+            "Sinks are sent only the latest {AUDIT_ENTRIES_MAX} audit entries, and none has received the oldest of those"
         )
     };
     set(

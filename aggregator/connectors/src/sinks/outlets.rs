@@ -2,9 +2,12 @@
 
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
+use std::time::Duration;
 
 use url::Url;
 use wardmesh_common::id::TenantId;
+use wardmesh_common::time::Timestamp;
+use wardmesh_domain::documents::SecretHosts;
 use wardmesh_domain::state::detection::sinks::Sink;
 use wardmesh_domain::state::resources::connectors::Connector;
 use wardmesh_domain::state::{State, Stored};
@@ -26,21 +29,60 @@ pub struct Outlet {
     url_file: Option<String>,
 }
 
+/// A secret's file counts as entered again for this long after it was written.
+const ENTERED_WITHIN: Duration = Duration::from_hours(1);
+
 impl Outlet {
+    /// One with the settings' `name`, `secret_file`, `url` and `url_file`.
+    pub fn new(
+        tenant: &TenantId,
+        name: &str,
+        [secret, url, url_file]: [&Option<String>; 3],
+    ) -> Self {
+        let [secret, url, url_file] = [secret, url, url_file].map(Clone::clone);
+        Self { tenant: tenant.clone(), name: name.to_owned(), secret, url, url_file }
+    }
+
     /// Those of all tenants.
     pub fn all(state: &State) -> Vec<Self> {
         macro_rules! outlets {
             ($kind:ty) => {
-                <$kind>::all(state).map(|row| Self {
-                    tenant: row.tenant.clone(),
-                    name: row.settings.name.clone(),
-                    secret: row.settings.secret_file.clone(),
-                    url: row.settings.url.clone(),
-                    url_file: row.settings.url_file.clone(),
+                <$kind>::all(state).map(|row| {
+                    let own = &row.settings;
+                    Self::new(&row.tenant, &own.name, [&own.secret_file, &own.url, &own.url_file])
                 })
             };
         }
         outlets!(Sink).chain(outlets!(Connector)).collect()
+    }
+
+    /// The hosts that get its secret. Blocks.
+    pub fn hosts(&self, environment: &Environment) -> Vec<String> {
+        self.urls(environment).iter().map(|url| host_of(url).to_lowercase()).collect()
+    }
+
+    /// Fails if its secret is bound to other hosts, and was not entered again since. Blocks.
+    ///
+    /// A secret that `delivery.secret_hosts` lists follows that list instead.
+    pub fn check_binding(
+        &self,
+        environment: &Environment,
+        bound: &SecretHosts,
+        now: Timestamp,
+    ) -> Result<(), String> {
+        let Some(name) = &self.secret else { return Ok(()) };
+        let is_listed = environment.secret_hosts.iter().any(|(own, _)| own == name);
+        let is_new =
+            |written: Timestamp| written > bound.bound_at && now.since(written) < ENTERED_WITHIN;
+        let is_entered = environment.secret_changed_at(&self.tenant, name).is_some_and(is_new);
+        let other = self.hosts(environment).into_iter().find(|host| !bound.hosts.contains(host));
+        match other.filter(|_| !is_listed && !is_entered) {
+            Some(host) => Err(format!(
+                "the secret {name} is bound to {}: to use it with {host}, enter it again, or write its file again",
+                bound.hosts.join(", ")
+            )),
+            None => Ok(()),
+        }
     }
 
     /// Its destination, and that of its OAuth client secret.
@@ -75,12 +117,6 @@ impl Outlet {
 }
 
 impl Environment {
-    /// The secrets of these outlets that can be sent to any host.
-    pub fn unbound_secrets<'a>(&self, outlets: &'a [Outlet]) -> BTreeSet<&'a str> {
-        let used = outlets.iter().filter_map(|one| one.secret.as_deref());
-        used.filter(|name| self.secret_hosts.iter().all(|(bound, _)| bound != name)).collect()
-    }
-
     /// The bound names for which none of these tenants has a file. Blocks.
     pub fn bindings_without_file(&self, tenants: &[TenantId]) -> BTreeSet<&str> {
         let bound = self.secret_hosts.iter().map(|(name, _)| name.as_str());

@@ -37,6 +37,12 @@ const BATCH_MAX: usize = 64;
 /// Alertmanager keeps alerts only in memory, and expects its clients to repeat them.
 const REFRESH: Duration = Duration::from_mins(1);
 
+/// Teams turns off a workflow after 90 days without a message, so a quiet chat channel gets one after this long.
+const CHAT_QUIET_MAX: Duration = Duration::from_hours(30 * 24);
+
+/// The same for a channel that never had one. It counts from the worker's start, which every new leader repeats.
+const CHAT_UNUSED_MAX: Duration = Duration::from_hours(24);
+
 pub struct Worker {
     reader: Reader,
     kind: SinkType,
@@ -45,6 +51,8 @@ pub struct Worker {
     backoff: Option<Duration>,
     shortfall: Shortfall,
     refreshed_at: Timestamp,
+    /// The time of the first step without anything to send.
+    idle_from: Option<Timestamp>,
     /// The pending findings that Alertmanager is yet to be reminded of.
     reminders: Vec<wardmesh_common::id::FindingId>,
     /// The heartbeat and exposures that are due.
@@ -74,6 +82,7 @@ impl Worker {
             backoff: None,
             shortfall: Shortfall::restore(&progress),
             refreshed_at: Timestamp::EPOCH,
+            idle_from: None,
             reminders: Vec::new(),
             repeats: Vec::new(),
             is_reminding: false,
@@ -230,8 +239,14 @@ impl Worker {
                     ));
                 }
             }
-            let beats =
-                self.reader.filter.topics.contains(&Topic::Heartbeat) && !self.shortfall.has_loss();
+            let unused_until = self.idle_from.get_or_insert(at).plus(CHAT_UNUSED_MAX);
+            let quiet_until =
+                self.progress.delivered_at.map_or(unused_until, |last| last.plus(CHAT_QUIET_MAX));
+            let is_quiet_chat =
+                self.kind == SinkType::Webhook && self.queue.is_digest() && at >= quiet_until;
+            let beats = is_quiet_chat
+                || self.reader.filter.topics.contains(&Topic::Heartbeat)
+                    && !self.shortfall.has_loss();
             self.repeats.extend(beats.then(|| Message::heartbeat(&self.reader, at)));
         }
         let mut batch = self.repeats.split_off(self.repeats.len().saturating_sub(BATCH_MAX));

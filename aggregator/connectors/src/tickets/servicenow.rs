@@ -24,6 +24,20 @@ fn priority(severity: Severity) -> Value {
     json!({"impact": impact, "urgency": urgency})
 }
 
+/// ServiceNow drops a field that the user may not write, and still answers with success.
+fn check_priority(sent: &Value, stored: &Value) -> Result<(), Fault> {
+    let is_dropped = |field: &&str| {
+        sent[*field].is_string() && stored[*field].is_string() && sent[*field] != stored[*field]
+    };
+    match ["impact", "urgency"].into_iter().find(is_dropped) {
+        Some(field) => Err(Fault::Refused(format!(
+            "ServiceNow has not stored the {field} of {:.40}: let the connector's user write impact and urgency",
+            stored["number"].as_str().unwrap_or("an incident")
+        ))),
+        None => Ok(()),
+    }
+}
+
 /// In a journal, `[code]` starts HTML. Business rules often copy other fields into one.
 fn plain(text: &str) -> String {
     text.replace('[', "(").replace(']', ")")
@@ -81,7 +95,9 @@ impl System for ServiceNow {
             "correlation_display": "Wardmesh",
         });
         let body = self.0.with_fields(own, draft.severity);
-        self.ticket(&self.0.call("POST", TABLE, Some(&body))?["result"])
+        let answer = self.0.call("POST", TABLE, Some(&body))?;
+        check_priority(&body, &answer["result"])?;
+        self.ticket(&answer["result"])
     }
 
     fn read(&self, id: &str) -> Result<RemoteTicket, Fault> {
@@ -89,15 +105,26 @@ impl System for ServiceNow {
     }
 
     fn revise(&self, id: &str, draft: &Draft, is_graver: bool) -> Result<(), Fault> {
-        let mut body = match is_graver {
-            true => self.0.with_priority(priority(draft.severity), draft.severity),
-            false => json!({}),
-        };
-        body["work_notes"] = description(draft).into();
-        self.0.call("PATCH", &format!("{TABLE}/{id}"), Some(&body)).map(drop)
+        // Apart from the note, which a retry must not repeat.
+        if is_graver {
+            let body = self.0.with_priority(priority(draft.severity), draft.severity);
+            check_priority(
+                &body,
+                &self.0.call("PATCH", &format!("{TABLE}/{id}"), Some(&body))?["result"],
+            )?;
+        }
+        self.comment(id, &description(draft))
     }
 
     fn comment(&self, id: &str, text: &str) -> Result<(), Fault> {
         self.0.call("PATCH", &format!("{TABLE}/{id}"), Some(&json!({"work_notes": text}))).map(drop)
     }
+}
+
+#[test]
+fn a_priority_that_was_not_stored_is_a_fault() {
+    let sent = priority(Severity::Critical);
+    assert!(check_priority(&sent, &json!({"impact": "1", "urgency": "1"})).is_ok());
+    let dropped = check_priority(&sent, &json!({"number": "INC1", "impact": "1", "urgency": "3"}));
+    assert!(matches!(dropped, Err(Fault::Refused(why)) if why.contains("urgency of INC1")));
 }

@@ -11,11 +11,13 @@ use super::at;
 /// An authenticator's code is refused beyond this difference.
 const DIFFERENCE_MAX: Duration = Duration::from_mins(1);
 
-const CHECKS: [&str; 13] = [
+const CHECKS: [&str; 15] = [
     "capture",
     "mirror",
     "truncated",
     "drops",
+    "spool",
+    "lists",
     "sinks",
     "clock",
     "disk",

@@ -25,7 +25,7 @@ const STEPS: [(&str, &str, &str); 15] = [
     ("network", "Open the console to colleagues", "Other computers and remote sensors then reach this server, over HTTPS."),
     ("certificate", "Add your HTTPS certificate", "With a certificate from your own CA, browsers show no warning."),
     ("people", "Invite your colleagues", "Each signs in with two factors, and is told of their work."),
-    ("backups", "Back up daily", "A backup holds the inventory, findings, decisions and policies."),
+    ("backups", "Back up daily", "A backup holds the inventory, findings, decisions, policies and traffic history."),
     ("recovery", "Keep a recovery file", "No backup holds the keys, stored passwords or settings of this machine. This encrypted file does."),
     ("access", "Tighten access", "Settings that a security review asks for."),
     ("contain", networks::TITLE, "After two weeks of traffic, one policy closes the usual paths of ransomware, also for unidentified devices."),
@@ -210,11 +210,14 @@ fn backups(page: &Page, latest: &Value, machine: &Value) -> Check {
         .map(|(now, at)| now.since(at));
     let says = match machine["backup_error"].as_str() {
         Some(error) => format!("The backup failed: {error}"),
+        None if machine["backup_key_unsaved"].flag() => "Save the backups' key".to_owned(),
         None if machine["backup_running"].flag() => "A backup is running".to_owned(),
         None => format!("Latest backup: {}", page.prose(&crate::doctor::describe_backup(latest))),
     };
     Check {
-        is_done: machine["backup_error"].is_null() && age.is_some_and(|age| age <= BACKUP_AGE_MAX),
+        is_done: machine["backup_error"].is_null()
+            && !machine["backup_key_unsaved"].flag()
+            && age.is_some_and(|age| age <= BACKUP_AGE_MAX),
         says,
     }
 }

@@ -39,17 +39,42 @@ async fn mail_server(page: &Page) -> Result<Option<String>, Failure> {
     Ok(mails.min_by_key(|sink| sink["error"].is_string()).map(|sink| sink["name"].plain()))
 }
 
-/// Gives a view a notification of its own with these recipients, and returns its name.
+/// The start of the names of a view's own notifications.
+fn sink_stem(view: &str) -> String {
+    let letters: String = view.chars().filter(char::is_ascii_alphanumeric).take(24).collect();
+    format!("view-{}-{}", letters.to_lowercase(), HEXLOWER.encode(&Sha256::digest(view)[..3]))
+}
+
+/// Gives a view a notification with these recipients, and returns its name. It replaces none with other recipients.
 async fn address_to(page: &Page, view: &str, recipients: &str) -> Result<String, Failure> {
     let server = mail_server(page)
         .await?
         .ok_or_else(|| Failure::invalid("Connect mail first, in the set-up checklist."))?;
-    let letters: String = view.chars().filter(char::is_ascii_alphanumeric).take(24).collect();
+    let to = json!(parts::words(recipients));
     let name =
-        format!("view-{}-{}", letters.to_lowercase(), HEXLOWER.encode(&Sha256::digest(view)[..3]));
-    let copy = json!({ "save_as": name, "topics": ["views"], "sites": [], "to": parts::words(recipients) });
+        format!("{}-{}", sink_stem(view), HEXLOWER.encode(&Sha256::digest(to.to_string())[..6]));
+    let copy = json!({ "save_as": name, "topics": ["views"], "sites": [], "to": to });
     page.send("PATCH", Link::api("/sinks").join(server), &copy).await?;
     Ok(name)
+}
+
+/// The names of the notifications that were made for a view.
+async fn own_sinks(page: &Page, view: &str) -> Result<Vec<String>, Failure> {
+    let (sinks, stem) = (page.optional(Link::api("/views/sinks")).await?, sink_stem(view));
+    Ok(sinks
+        .items()
+        .iter()
+        .map(|sink| sink["name"].plain())
+        .filter(|name| name.starts_with(&stem))
+        .collect())
+}
+
+/// Removes a notification that no view uses.
+async fn remove_unused(page: &Page, sink: &str) -> Result<(), Failure> {
+    if page.all(Link::api("/views")).await?.items().iter().all(|view| view["sink"] != sink) {
+        page.send("DELETE", Link::api("/sinks").join(sink), &Value::Null).await?;
+    }
+    Ok(())
 }
 
 /// The fields that choose who gets a view, and when; `None` without a way to send it.
@@ -121,6 +146,7 @@ async fn save(page: Page, form: Form) -> Reply {
     let mut view = parts::filled(&form, &["list", "query", "sink", "every"]);
     (view["shared"], view["notify"]) =
         (form.optional("shared").is_some().into(), form.optional("notify").is_some().into());
+    let (mut earlier, mut made) = (Vec::new(), None);
     if let Some(recipients) = form.optional("to") {
         if view["sink"].is_string() || form.optional("every").or(form.optional("notify")).is_none()
         {
@@ -128,12 +154,20 @@ async fn save(page: Page, form: Form) -> Reply {
                 "With recipients, choose a schedule and no other destination.",
             ));
         }
-        view["sink"] = address_to(&page, name, recipients).await?.into();
+        earlier = own_sinks(&page, name).await?;
+        let sink = address_to(&page, name, recipients).await?;
+        view["sink"] = sink.as_str().into();
+        made = Some(sink).filter(|sink| !earlier.contains(sink));
     }
     if !page.zone().is_empty() && view["every"].is_string() {
         view["tz"] = page.zone().into();
     }
-    let saved = page.send("PUT", Link::api("/views").join(name), &view).await?;
+    let saved = page.send("PUT", Link::api("/views").join(name), &view).await;
+    // A refused form leaves nothing behind, and an accepted one no former recipients.
+    for sink in if saved.is_ok() { earlier } else { Vec::from_iter(made) } {
+        remove_unused(&page, &sink).await?;
+    }
+    let saved = saved?;
     let schedule = saved["schedule"]
         .as_str()
         .map(|schedule| format!(" It is sent {schedule}."))

@@ -296,6 +296,8 @@ pub struct Shortage<'a> {
     pub evidence: Option<EventRef>,
     /// More of what was said, by name.
     pub detail: &'a [(&'static str, String)],
+    /// The events that a sensor's spool lost, in words.
+    pub loss: Option<&'a str>,
 }
 
 /// A node's clock as rules see it.

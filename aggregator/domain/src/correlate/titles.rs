@@ -42,6 +42,9 @@ pub(crate) fn plain(subject: &Subject<'_>, verdict: &Verdict) -> Option<String> 
         Subject::Volume(volume) => {
             let (name, path) = (volume.name, volume.path.unwrap_or("The volume"));
             match (volume.site, volume.enough) {
+                (Some(site), _) if let Some(loss) = volume.loss => {
+                    format!("Sensor {name} at {site} {loss}: its spool was full or damaged")
+                }
                 (Some(site), _) => {
                     format!("Sensor {name} at {site} ran out of disk space for its spool")
                 }

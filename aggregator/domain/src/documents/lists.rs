@@ -140,3 +140,24 @@ impl Kind for UnitLabels {
     const NAME: &str = "unit-labels";
     const VERSION: u16 = 1;
 }
+
+/// Exists from before the first command of an import or a removal until after its last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct UnfinishedImport {
+    /// The number of its commands.
+    pub parts: u64,
+}
+
+record!(UnfinishedImport { parts });
+
+impl UnfinishedImport {
+    /// The key for a list and the ID of an import.
+    pub fn key(list: &str, import: u64) -> String {
+        format!("{list}/{import:016x}")
+    }
+}
+
+impl Kind for UnfinishedImport {
+    const NAME: &str = "unfinished-import";
+    const VERSION: u16 = 1;
+}

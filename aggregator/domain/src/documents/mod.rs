@@ -28,6 +28,7 @@ mod people;
 mod products;
 mod required_actions;
 mod scans;
+mod secrets;
 mod service;
 mod setup;
 mod support;
@@ -48,7 +49,8 @@ pub use identity::{
     ProviderAccount, RefusedLogout,
 };
 pub use lists::{
-    EntryDetails, FirmwareDates, FirmwareLists, ListDates, ListDetails, ListMapping, UnitLabels,
+    EntryDetails, FirmwareDates, FirmwareLists, ListDates, ListDetails, ListMapping,
+    UnfinishedImport, UnitLabels,
 };
 pub use look_alike::{FleetAnswer, LOOK_ALIKES_MAX, LookAlike, Ruling};
 pub use people::{
@@ -58,6 +60,7 @@ pub use people::{
 pub use products::{FeedProduct, ProductLink, ProductList};
 pub use required_actions::{RequiredAction, RequiredActions};
 pub use scans::{ScanCheck, ScanHost, ScanImport, ScanResult, WaitingHost, WaitingHosts};
+pub use secrets::SecretHosts;
 pub use service::ServiceStatement;
 pub use setup::SkippedSteps;
 pub use support::ModelSupport;

@@ -429,6 +429,8 @@ fn kinds_keep_their_encoding() {
         Change::put("sample", Vec::new(), &RuleMonitoring { revision: 2, format: text("a") }),
         Change::put("sample", Vec::new(), &CorrectedExport { revision: 2 }),
         Change::put("sample", Vec::new(), &waiting_hosts(at)),
+        Change::put("sample", Vec::new(), &UnfinishedImport { parts: 2 }),
+        Change::put("sample", Vec::new(), &SecretHosts { hosts: vec![text("a")], bound_at: at }),
     ]
     .map(|change| {
         let content = change.content.unwrap();

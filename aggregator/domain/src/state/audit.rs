@@ -18,7 +18,7 @@ use super::storage::record::{Record, record};
 use super::storage::table::Entity;
 use super::storage::text::{REASON_LENGTH_MAX, clipped, clipped_to};
 
-/// Changes that are remembered, those of all tenants together; the oldest make room. The archive has all of them.
+/// The entries that the state holds, those of all tenants together. Each node keeps the older ones in files.
 pub const AUDIT_ENTRIES_MAX: u64 = 65_536;
 
 /// What the first entry of a tenant has as the hash of the one before it.
@@ -107,7 +107,35 @@ impl Entity for Provenance {
     }
 }
 
+/// An entry with its provenance, as the audit files store it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AuditRecord {
+    /// The entry.
+    pub entry: AuditEntry,
+    /// `None` before apply version 4.
+    pub provenance: Option<Provenance>,
+}
+
+record!(AuditRecord { entry, provenance });
+
+impl AuditRecord {
+    /// Appends its encoding.
+    pub fn encode(&self, out: &mut Vec<u8>) {
+        self.write(out);
+    }
+
+    /// Decodes one record, and advances `from` past it.
+    pub fn decode(from: &mut &[u8]) -> Option<Self> {
+        Self::read(from)
+    }
+}
+
 impl State {
+    /// A copy of a retained entry.
+    pub fn audit_record(&self, entry: &AuditEntry) -> AuditRecord {
+        AuditRecord { entry: entry.clone(), provenance: self.provenance(entry).cloned() }
+    }
+
     pub fn provenance(&self, deed: &AuditEntry) -> Option<&Provenance> {
         self.tables.provenances.get(&deed.key()).filter(|row| row.number == deed.number)
     }

@@ -278,4 +278,6 @@ tables! {
     divisions: super::inventory::homes::Division, "divided traffic", since 7;
     copies: super::inventory::copies::FoldedCopy, "folded copies", since 7;
     site_periods: super::sensing::periods::SitePeriods, "periods with data", since 7;
+    /// The sensors of retired sites that may still deliver their spools.
+    draining: super::sensing::draining::Draining, "draining sensors", since 7;
 }

@@ -59,6 +59,10 @@ pub enum Feature {
     DataPeriods,
     /// Redundant routers, handovers of addresses and hosts with two interfaces are recognised.
     RedundantHosts,
+    /// Events that a spool lost raise a finding, and a retired site's sensors still deliver their spools.
+    SpoolsAccounted,
+    /// A device in a guest network keeps none of the names that it asked for.
+    GuestPrivacy,
 }
 
 impl Feature {
@@ -86,6 +90,8 @@ impl Feature {
             Self::OneNetwork
             | Self::ValuesFollowLists
             | Self::DataPeriods
+            | Self::SpoolsAccounted
+            | Self::GuestPrivacy
             | Self::RedundantHosts => 7,
         }
     }
@@ -140,6 +146,7 @@ impl State {
         if !had_homes && self.has(Feature::OneNetwork) {
             self.windows.clear();
             self.migrate_whereabouts(effects);
+            self.forget_all_guests_names();
         }
     }
 }

@@ -35,7 +35,7 @@ pub struct HttpConfig {
     pub admin_token: Option<PathBuf>,
     /// The identity provider.
     pub oidc: Option<OidcSection>,
-    /// Give local requests full access without a token. Default: on, unless there is an admin token or single sign-on.
+    /// Give local requests full access without a token. Default: `false`, apart from `cluster init` on a node without any token.
     pub trust_loopback: Option<bool>,
     /// The URL at which browsers reach the console, without a path. Default: the request's host.
     pub public_url: Option<String>,
@@ -153,9 +153,8 @@ impl HttpConfig {
     /// The defaults of the keys whose absence has a meaning of its own.
     pub(super) fn defaults(&self) -> Defaults {
         let settings = SignInSettings::default();
-        let is_closed = self.admin_token.is_some() || self.require_mfa || self.has_single_sign_on();
         let defaults = Defaults::default()
-            .with("http.trust_loopback", !is_closed)
+            .with("http.trust_loopback", false)
             .with("http.require_mfa", settings.require_mfa)
             .with(
                 "http.session_lifetime",
@@ -276,16 +275,15 @@ mod tests {
     }
 
     #[test]
-    fn loopback_is_trusted_as_released_unless_sign_in_is_configured() {
-        for (text, has_admin_token, expected) in [
-            ("", false, true),
-            ("[oidc]", false, true),
-            ("", true, false),
-            ("trust_loopback = true", true, true),
-            ("trust_loopback = false", false, false),
-            ("[oidc]\nclient_id = 'c'", false, false),
+    fn loopback_is_trusted_only_by_configuration_or_before_the_first_token() {
+        for (text, is_blank, expected) in [
+            ("", false, false),
+            ("", true, true),
+            ("trust_loopback = true", false, true),
+            ("trust_loopback = false", true, false),
+            ("[oidc]\nclient_id = 'c'", true, false),
         ] {
-            assert_eq!(load(text).unwrap().trusts_loopback(has_admin_token), expected, "{text}");
+            assert_eq!(load(text).unwrap().trusts_loopback(|| is_blank), expected, "{text}");
         }
     }
 

@@ -8,7 +8,9 @@ use wardmesh_common::id::{SensorId, TenantId};
 use wardmesh_common::link::{Receiver, Sender};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::tls::key::Fingerprint;
-use wardmesh_common::wire::message::{Hello, Mark, Message, NotAMessage, Reason, Refusal, Welcome};
+use wardmesh_common::wire::message::{
+    Hello, Mark, Message, NotAMessage, READS_GUESTS, Reason, Refusal, Welcome,
+};
 use wardmesh_common::wire::{FRAME_LENGTH_MAX, Lane, frame};
 use wardmesh_common::{clock, link};
 use wardmesh_domain::state::command::{Action, OpenEpoch};
@@ -54,6 +56,14 @@ impl AuthenticatedSensor {
     }
 }
 
+/// A lane after its greeting.
+#[derive(Clone, Copy)]
+pub(super) struct OpenedLane {
+    pub(super) lane: Lane,
+    /// Whether the sensor expects its guest networks on this lane.
+    pub(super) carries_guests: bool,
+}
+
 /// Reads a hello, sends the welcome, and returns the opened lane. If the hello is refused, sends
 /// the refusal to the sensor and returns it as the error.
 pub(super) async fn greet(
@@ -61,11 +71,11 @@ pub(super) async fn greet(
     client: &AuthenticatedSensor,
     send: &mut Sender,
     receive: &mut Receiver,
-) -> Result<Lane, Refusal> {
+) -> Result<OpenedLane, Refusal> {
     match answer(ingest, client, receive).await {
-        Ok((lane, welcome)) => {
-            transmit(send, lane, Message::Welcome(welcome)).await?;
-            Ok(lane)
+        Ok((opened, welcome)) => {
+            transmit(send, opened.lane, Message::Welcome(welcome)).await?;
+            Ok(opened)
         }
         Err(refusal) => {
             refuse(send, &refusal).await;
@@ -100,7 +110,7 @@ async fn answer(
     ingest: &Ingest,
     client: &AuthenticatedSensor,
     receive: &mut Receiver,
-) -> Result<(Lane, Welcome), Refusal> {
+) -> Result<(OpenedLane, Welcome), Refusal> {
     let first = link::receive(receive).await;
     let first = first.map_err(|cause| refusal(Reason::Malformed, &cause))?;
     let (_, bytes) = first.ok_or_else(|| refusal(Reason::OutOfTurn, &"a hello was due"))?;
@@ -145,7 +155,9 @@ async fn answer(
             })
             .collect(),
     };
-    Ok((lane, welcome))
+    let carries_guests =
+        lane == Lane::Urgent && hello.epoch != 0 && hello.version_max >= READS_GUESTS;
+    Ok((OpenedLane { lane, carries_guests }, welcome))
 }
 
 /// Validates a hello locally, before anything is proposed. Returns the cluster's ID.

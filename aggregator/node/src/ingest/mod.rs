@@ -28,6 +28,7 @@
 
 use std::sync::Arc;
 
+use wardmesh_common::guests::GuestNetworks;
 use wardmesh_common::id::{ClusterId, SensorId, SiteId, TenantId};
 use wardmesh_common::tls::key::Fingerprint;
 use wardmesh_common::wire::message::Reason;
@@ -67,6 +68,7 @@ pub struct Ingest {
 /// # Example
 ///
 /// ```
+/// use wardmesh_common::guests::GuestNetworks;
 /// use wardmesh_common::id::{ClusterId, SensorId, SiteId, TenantId};
 /// use wardmesh_common::tls::key::Fingerprint;
 /// use wardmesh_common::wire::message::Reason;
@@ -95,6 +97,10 @@ pub struct Ingest {
 ///     fn site(&self, _: &TenantId, _: SensorId) -> Option<SiteId> {
 ///         None
 ///     }
+///
+///     fn guests(&self, _: SensorId) -> Option<GuestNetworks> {
+///         None
+///     }
 /// }
 /// ```
 pub trait Registry: Send + Sync + 'static {
@@ -114,4 +120,7 @@ pub trait Registry: Send + Sync + 'static {
 
     /// The site of a sensor, if it is enrolled in `tenant`.
     fn site(&self, tenant: &TenantId, sensor: SensorId) -> Option<SiteId>;
+
+    /// The guest networks that an enrolled sensor may see.
+    fn guests(&self, sensor: SensorId) -> Option<GuestNetworks>;
 }

@@ -13,6 +13,7 @@ use futures::future::BoxFuture;
 use futures::stream::{FuturesOrdered, StreamExt};
 use tokio::sync::mpsc;
 use wardmesh_common::fault::{Fault, met_before, planted};
+use wardmesh_common::guests::GuestNetworks;
 use wardmesh_common::link::{Connection, Receiver, Sender, Stream};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::Lane;
@@ -24,7 +25,7 @@ use wardmesh_domain::state::receipt::{BatchReceipt, Receipt};
 use wardmesh_raft::proposer::Answer;
 
 use super::admission::{Admitted, Rejection, admit};
-use super::hello::{AuthenticatedSensor, greet, refusal, refuse, transmit};
+use super::hello::{AuthenticatedSensor, OpenedLane, greet, refusal, refuse, transmit};
 use super::{Ingest, WINDOW};
 
 /// The number of invalid batches on a lane at which the connection is closed. One or two can be
@@ -41,6 +42,9 @@ const GREETING_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How often a connected sensor is checked for revocation, quarantine or a replaced key.
 const REVOCATION_POLL: Duration = Duration::from_secs(1);
+
+/// How often a connected sensor's guest networks are checked for a change.
+const GUESTS_POLL: Duration = Duration::from_secs(2);
 
 /// The retry delay for an invalid batch whose `Skip` met a gap in the lane that has since closed.
 const RETRY_AFTER: Duration = Duration::from_millis(250);
@@ -126,11 +130,11 @@ async fn lane(
         Ok((lane, send, receive))
     };
     let late = |_| refusal(Reason::OutOfTurn, &"the lanes were not opened in time");
-    let (lane, mut send, receive) =
+    let (OpenedLane { lane, carries_guests }, mut send, receive) =
         tokio::time::timeout(GREETING_TIMEOUT, opening).await.map_err(late)??;
     let (offences, repeats, acked, scratch) = (0, 0, None, Vec::new());
     let mut session = Session { ingest, client, lane, offences, repeats, acked, scratch };
-    let end = session.stream(&mut send, receive).await;
+    let end = session.stream(&mut send, receive, carries_guests).await;
     if let Err(refusal) = &end {
         refuse(&mut send, refusal).await;
     }
@@ -153,12 +157,22 @@ struct Session<'a> {
 }
 
 impl<'a> Session<'a> {
-    async fn stream(&mut self, send: &mut Sender, receive: Receiver) -> Result<(), Refusal> {
+    async fn stream(
+        &mut self,
+        send: &mut Sender,
+        receive: Receiver,
+        carries_guests: bool,
+    ) -> Result<(), Refusal> {
         let mut frames = read_frames(receive);
         let mut in_flight = InFlight::new();
+        let (mut guests_due, mut sent_guests) = (tokio::time::interval(GUESTS_POLL), None);
+        guests_due.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         loop {
             tokio::select! {
                 biased;
+                _ = guests_due.tick(), if carries_guests => {
+                    self.update_guests(send, &mut sent_guests).await?;
+                }
                 Some((epoch, seq, answer)) = in_flight.next() => {
                     self.answer(send, epoch, seq, answer).await?;
                 }
@@ -181,6 +195,19 @@ impl<'a> Session<'a> {
                 }
             }
         }
+    }
+
+    /// Sends the sensor's guest networks, unless they are those that were `sent`.
+    async fn update_guests(
+        &self,
+        send: &mut Sender,
+        sent: &mut Option<GuestNetworks>,
+    ) -> Result<(), Refusal> {
+        let current = self.ingest.registry.guests(self.client.sensor);
+        let Some(guests) = current.filter(|guests| Some(guests) != sent.as_ref()) else {
+            return Ok(());
+        };
+        transmit(send, self.lane, Message::Guests(sent.insert(guests).encode())).await
     }
 
     fn own_lane(&self, admitted: Admitted) -> Result<Admitted, Rejection> {

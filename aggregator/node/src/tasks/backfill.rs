@@ -2,7 +2,7 @@
 //!
 //! Whole archive files are downloaded at a limited rate, the newest first. A download is added to
 //! the archive (adopted) only after the records taken from it are verified. `rollups.rs` fetches
-//! and rebuilds missing traffic rollups.
+//! and rebuilds missing traffic rollups, and `audit.rs` fetches audit files.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
@@ -16,14 +16,16 @@ use wardmesh_common::id::NodeId;
 use wardmesh_common::space::Space;
 use wardmesh_raft::consensus::{Consensus, HistoryError};
 use wardmesh_raft::log_store::end_process;
-use wardmesh_raft::rpc::{HistoryFile, HistoryName};
+use wardmesh_raft::rpc::{HISTORY_BYTES_MAX, HistoryFile, HistoryName};
 use wardmesh_store::StoreError;
 use wardmesh_store::archive::{FILE_BYTES, FILE_EXCESS_BYTES, FileName};
 
 use crate::replica::Replica;
 
+mod audit;
 mod rollups;
 
+pub(crate) use audit::AuditKeeper;
 pub(crate) use rollups::RollupKeeper;
 
 /// The pause between checks for missing history.
@@ -214,6 +216,23 @@ impl Backfill {
             tokio::time::sleep_until(begun + Duration::from_secs_f64(due)).await;
         }
         Ok(())
+    }
+}
+
+/// Reads a peer's small file, and stops once it is longer than `bytes_max`.
+async fn read_whole(
+    consensus: &Consensus,
+    peer: NodeId,
+    name: HistoryName,
+    bytes_max: usize,
+) -> Result<Vec<u8>, HistoryError> {
+    let mut bytes = Vec::new();
+    loop {
+        let part = consensus.history_bytes(peer, name, bytes.len() as u64).await?;
+        bytes.extend_from_slice(&part);
+        if part.len() < HISTORY_BYTES_MAX || bytes.len() > bytes_max {
+            return Ok(bytes);
+        }
     }
 }
 

@@ -203,6 +203,11 @@ impl Shipper {
                 break;
             }
             store.each_batch(index, &batches, &log, &*self.replica, |batch, events| {
+                let state = self.replica.state();
+                for one in events.iter_mut() {
+                    state.hide_private(&batch.tenant, &one.site, &mut one.event);
+                }
+                drop(state);
                 clickhouse::encode(cluster, batch, events, &mut rows);
             })?;
             span = span.joined(entry);

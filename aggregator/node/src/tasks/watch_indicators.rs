@@ -142,7 +142,12 @@ impl Watcher {
             && started.elapsed() < PERIOD
             && !scans.iter().any(Scan::is_full)
         {
-            let page = self.0.replica.store().events(&query, &log, &*self.0.replica)?;
+            let mut page = self.0.replica.store().events(&query, &log, &*self.0.replica)?;
+            let state = self.0.replica.state();
+            for one in &mut page.events {
+                state.hide_private(tenant, &one.site, &mut one.event);
+            }
+            drop(state);
             // Update the scans first, because the page may hold events from after a list was
             // revised.
             scans.iter_mut().for_each(|scan| self.follow(scan));

@@ -46,10 +46,12 @@ impl Default for SignInSettings {
 
 impl SignInSettings {
     /// Whether a direct request from loopback without credentials is an administrator's.
-    pub fn trusts_loopback(&self, has_admin_token: bool) -> bool {
+    ///
+    /// Unless the configuration says so, that holds only while no token can exist, so that `cluster init` can make the first.
+    pub fn trusts_loopback(&self, is_blank: impl FnOnce() -> bool) -> bool {
         !self.has_single_sign_on
             && !self.require_mfa
-            && self.trust_loopback.unwrap_or(!has_admin_token)
+            && self.trust_loopback.unwrap_or_else(is_blank)
     }
 
     /// The idle limit of a session. Fifteen minutes is within that of NIST SP 800-63B at every level.

@@ -25,6 +25,14 @@ pub trait Machine: Send + Sync + std::fmt::Debug {
     /// Restarts the process shortly, if a change needs that.
     fn restart_if_needed(&self) {}
 
+    /// The private key that it made for the backups, until a person has saved it.
+    ///
+    /// # Errors
+    /// The reason, for the person who asked.
+    fn backup_key(&self) -> Result<String, String> {
+        Err("This machine has made no key for the backups.".to_owned())
+    }
+
     /// The encrypted recovery file.
     ///
     /// # Errors
@@ -62,6 +70,8 @@ pub struct MachineStatus {
     pub backup_dir: Option<String>,
     /// The age public keys to which they are encrypted.
     pub backup_recipients: Vec<String>,
+    /// Whether the server has made their private key, and nobody has saved it yet.
+    pub backup_key_unsaved: bool,
     /// Whether a backup is running.
     pub backup_running: bool,
     /// Why the latest backup failed.
@@ -106,9 +116,11 @@ pub enum MachineChange {
     Backups {
         /// An absolute path.
         dir: String,
-        /// An age public key.
+        /// An age public key. Without one, the present key stays, or the server makes one.
         recipient: Option<String>,
     },
+    /// Delete the backups' private key from the machine. Needs a second factor, and an earlier download of the key.
+    BackupKeySaved,
     /// Write a secret of a notification or a connector to this node's secrets directory.
     Secret {
         /// The file's name.
@@ -150,7 +162,7 @@ impl MachineChange {
         match self {
             Self::Capture { .. } => "the capture",
             Self::UpdateFeeds | Self::DailyFeeds { .. } => "the feeds",
-            Self::Backups { .. } => "the backups",
+            Self::Backups { .. } | Self::BackupKeySaved => "the backups",
             Self::Secret { .. } => "a secret",
             Self::Recovery { .. } => "the recovery file's recipient",
             Self::Network { .. } => "the server's address",
@@ -168,9 +180,10 @@ impl MachineChange {
             Self::Backups { dir, recipient } => {
                 format!(
                     "back up to {dir:.200} for {:.100}",
-                    recipient.as_deref().unwrap_or("no key")
+                    recipient.as_deref().unwrap_or("the server's key")
                 )
             }
+            Self::BackupKeySaved => "delete the saved key of the backups".to_owned(),
             Self::Secret { name, .. } => format!("write the secret {name}"),
             Self::Recovery { recipient } => {
                 format!("encrypt the recovery file for {recipient:.100}")

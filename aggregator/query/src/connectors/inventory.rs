@@ -80,7 +80,7 @@ impl Sync {
         };
         let removals = match (allows_removals, is_framed) {
             (true, _) => Removals::All,
-            (false, true) => Removals::Few,
+            (false, true) => Removals::FewOrKeep,
             (false, false) => Removals::None,
         };
         let (_, list) =
@@ -90,8 +90,10 @@ impl Sync {
         let result = &mut self.result;
         (result.added, result.updated, result.unchanged, result.removed) =
             (list.added, list.updated, list.unchanged, list.removed);
-        (result.kept, result.matched, result.refused) = (list.kept, list.matched, list.refused);
+        (result.kept, result.matched, result.refused) =
+            (list.kept.len(), list.matched, list.refused);
         result.name("remove entry", list.removed_entries.iter());
+        result.name("keep missing entry", list.kept.iter());
         result.remarked = list.remarked;
         let errors = list.rows.iter().map(|row| (row.line, &row.errors));
         let doubts = list.rows.iter().map(|row| (row.line, &row.remarks));

@@ -142,6 +142,16 @@ impl QueryApi {
         known: Managed,
         person: Person,
     ) -> Result<Changed, Error> {
+        let governs = |one: &Person| {
+            !one.is_disabled && one.sites.is_none() && one.roles.contains(&Role::Admin)
+        };
+        if caller.name == known.id && governs(&known.person) && !governs(&person) {
+            let view = self.view_of(caller);
+            if view.colleagues().all(|one| one.row.key == known.id || !governs(&one.value)) {
+                return Err(refusal("You are the only administrator of all sites.".to_owned())
+                    .hint("Make another person an administrator first."));
+            }
+        }
         let mut notes = Vec::new();
         let joined = joined_to(&self.backend.state(), &caller.tenant, &known.id);
         if let Some(other) = joined {

@@ -1,7 +1,10 @@
 //! Documents within the caller's scope. Routes read and change every kind through these functions.
 
-use wardmesh_domain::documents::{self, FleetAnswer, Kind, LookAlike, Typed, Unreadable, decode};
+use wardmesh_domain::documents::{
+    self, FleetAnswer, Kind, LookAlike, Typed, UnfinishedImport, Unreadable, decode,
+};
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::inventory::cmms::List;
 use wardmesh_domain::state::resources::documents::{Batch, Change, Document};
 
 use super::View;
@@ -24,6 +27,12 @@ impl View<'_> {
     pub(crate) fn fleet_answers(&self) -> Result<Vec<FleetAnswer>, Error> {
         let all = documents::all::<LookAlike>(&self.state, self.tenant());
         all.map(|one| one.map(FleetAnswer::from).map_err(unreadable)).collect()
+    }
+
+    /// Whether the import that changed a list last has not reached its end.
+    pub fn is_incomplete(&self, list: &List) -> bool {
+        let key = UnfinishedImport::key(&list.name, list.import);
+        self.state.document(self.tenant(), UnfinishedImport::NAME, &key).is_some()
     }
 
     fn open_document<'d, K: Kind>(&self, row: &'d Document) -> Option<Result<Typed<'d, K>, Error>> {

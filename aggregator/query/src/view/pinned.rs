@@ -87,6 +87,11 @@ impl Pinned<'_> {
         self.state.audit_entries(self.tenant(), before)
     }
 
+    /// The number of the state's oldest audit entry. The earlier ones are in files.
+    pub fn retained_audit_from(&self) -> u64 {
+        self.state.retained_audit_entries().start
+    }
+
     /// The fill of the tables, which all tenants share.
     pub fn usage(&self) -> Vec<Usage> {
         if self.principal.runs_the_cluster() { self.state.usage() } else { Vec::new() }

@@ -92,7 +92,7 @@ impl Selection {
         self.overlap.as_ref()
     }
 
-    /// Resolves both ends of a row against the current inventory, and gives it its site. Returns
+    /// Resolves both ends of a row against the current inventory, gives it its site, and hides a name that a guest asked for. Returns
     /// `false` if an end belongs to a removed device, or if neither end is among the query's devices
     /// or at its sites.
     pub fn resolve(&self, state: &State, row: &mut Row) -> bool {
@@ -103,6 +103,13 @@ impl Selection {
             .any(|end| state.is_removed(place, end.ip, end.device, at))
         {
             return false;
+        }
+        if row.peer_name.is_some()
+            && state.has_guests(tenant)
+            && !matches!(row.behaviour(), Some("system" | "name"))
+            && [row.initiator, row.responder].iter().any(|end| state.is_guest(tenant, site, end.ip))
+        {
+            row.peer_name = None;
         }
         let (mut is_wanted, mut homes) = (self.devices.is_none(), [None; 2]);
         for (end, own) in [&mut row.initiator, &mut row.responder].into_iter().zip(&mut homes) {

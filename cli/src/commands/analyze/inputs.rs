@@ -69,6 +69,12 @@ pub(super) fn resolve(arguments: &[OsString]) -> Result<Vec<Input>, Failure> {
             inputs.push(input(path.to_owned(), Origin::Argument));
         }
     }
+    // A file may be named twice, or both by itself and by its folder.
+    let mut known = std::collections::BTreeSet::new();
+    inputs.retain(|input| match input.size().and_then(|_| input.path.canonicalize().ok()) {
+        Some(file) => known.insert((input.site.clone(), file)),
+        None => true,
+    });
     Ok(inputs)
 }
 

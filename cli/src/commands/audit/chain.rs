@@ -1,66 +1,85 @@
 //! Verifies the audit log's hash chain.
 
+use std::io::BufRead;
+
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use wardmesh_domain::state::audit::{AuditEntry, BEGINNING};
 
 use crate::commands::prelude::*;
 
-/// Entries as a list prints them: an array, or an object a line.
-pub(super) fn read(text: &str) -> Result<Vec<Value>, Failure> {
-    if let Ok(Value::Array(entries)) = serde_json::from_str(text) {
-        return Ok(entries);
+/// What the chain needs of an entry, so that a long log fits into memory.
+struct Link {
+    place: u64,
+    hash: [u8; 32],
+    previous: [u8; 32],
+    is_intact: bool,
+}
+
+/// An item of a list; `None` if it is no entry.
+#[derive(serde::Deserialize)]
+#[serde(from = "Value")]
+pub(super) struct Item(Option<Link>);
+
+impl From<Value> for Item {
+    fn from(entry: Value) -> Self {
+        Self(deed(&entry).map(|(deed, hash)| Link {
+            place: deed.place,
+            hash,
+            previous: deed.previous,
+            is_intact: deed.hash() == hash,
+        }))
     }
-    let lines = text.lines().filter(|line| !line.trim().is_empty()).enumerate();
-    let read = |(at, line)| {
-        let entry = serde_json::from_str(line);
-        entry.map_err(|cause| Failure::Usage(format!("line {}: it is no JSON: {cause}", at + 1)))
+}
+
+/// Entries as a list prints them: an array, or an object a line.
+pub(super) fn read(mut from: impl BufRead) -> Result<Vec<Item>, Failure> {
+    let items = match from.fill_buf()?.trim_ascii_start().starts_with(b"[") {
+        true => serde_json::from_reader(from),
+        false => serde_json::Deserializer::from_reader(from).into_iter().collect(),
     };
-    lines.map(read).collect()
+    items.map_err(|cause| Failure::Usage(format!("it is no JSON: {cause}")))
 }
 
 /// Goes through all entries in their order.
 ///
 /// # Errors
 /// [`Failure::Other`] with the first one that does not fit.
-pub(super) fn verify(entries: &[Value], contains: Option<&str>) -> Result<Value, Failure> {
+pub(super) fn verify(items: Vec<Item>, contains: Option<&str>) -> Result<Value, Failure> {
     let misfit = |place: u64, what: &str| Failure::from(anyhow::anyhow!("entry {place} {what}"));
-    let mut deeds = Vec::with_capacity(entries.len());
-    for (at, entry) in entries.iter().enumerate() {
-        let what = "is no entry of the audit with all its members";
-        let read = deed(entry).ok_or_else(|| anyhow::anyhow!("item {} {what}", at + 1))?;
-        deeds.push(read);
-    }
-    deeds.sort_by_key(|(deed, _)| deed.place);
-    let mut before: Option<(u64, [u8; 32])> = None;
-    for (deed, stated) in &deeds {
+    let links = items.into_iter().enumerate().map(|(at, Item(link))| {
+        link.with_context(|| {
+            format!("item {} is no entry of the audit with all its members", at + 1)
+        })
+    });
+    let mut links: Vec<_> = links.collect::<anyhow::Result<_>>()?;
+    links.sort_unstable_by_key(|link| link.place);
+    let mut before: Option<&Link> = None;
+    for link in &links {
         let follows = match before {
-            Some((place, hash)) => deed.place == place + 1 && deed.previous == hash,
-            None => deed.place != 1 || deed.previous == BEGINNING,
+            Some(before) => link.place - before.place == 1 && link.previous == before.hash,
+            None => link.place != 1 || link.previous == BEGINNING,
         };
-        if deed.hash() != *stated {
-            return Err(misfit(deed.place, "was altered: its hash is not that of what it says"));
+        if !link.is_intact {
+            return Err(misfit(link.place, "was altered: its hash is not that of what it says"));
         }
         if !follows {
             let what = "does not follow the one before: something was taken out, put in or altered";
-            return Err(misfit(deed.place, what));
+            return Err(misfit(link.place, what));
         }
-        before = Some((deed.place, *stated));
+        before = Some(link);
     }
     if let Some(wanted) = contains
-        && !deeds
-            .iter()
-            .any(|(_, hash)| HEXLOWER.encode(hash) == wanted.trim().to_ascii_lowercase())
+        && hash(wanted.trim()).is_none_or(|hash| links.iter().all(|link| link.hash != hash))
     {
         let what =
             format!("no entry has the hash {wanted}: the end was cut off, or all was replaced");
         return Err(anyhow::anyhow!(what).into());
     }
-    let ends = |at: Option<&(AuditEntry, [u8; 32])>| at.map(|(deed, _)| deed.place);
     Ok(json!({
-        "entries": deeds.len(),
-        "first": ends(deeds.first()),
-        "last": ends(deeds.last()),
-        "hash": deeds.last().map(|(_, hash)| HEXLOWER.encode(hash)),
+        "entries": links.len(),
+        "first": links.first().map(|link| link.place),
+        "last": links.last().map(|link| link.place),
+        "hash": links.last().map(|link| HEXLOWER.encode(&link.hash)),
     }))
 }
 
@@ -128,8 +147,12 @@ mod tests {
         all
     }
 
+    fn items(entries: &[Value]) -> Vec<Item> {
+        entries.iter().cloned().map(Item::from).collect()
+    }
+
     fn fault(entries: &[Value], contains: Option<&str>) -> String {
-        verify(entries, contains).map_or_else(|fault| fault.to_string(), |_| String::new())
+        verify(items(entries), contains).map_or_else(|fault| fault.to_string(), |_| String::new())
     }
 
     /// Security checklist C31: the first entry that does not fit is named.
@@ -138,7 +161,7 @@ mod tests {
         let whole = entries();
         let head = whole[0]["hash"].as_str().unwrap().to_owned();
         assert_eq!(
-            verify(&whole, Some(&head)).unwrap(),
+            verify(items(&whole), Some(&head)).unwrap(),
             json!({"entries": 5, "first": 1, "last": 5, "hash": head})
         );
         assert_eq!(fault(&whole[..3], None), "", "older ones may have made room");
@@ -164,8 +187,9 @@ mod tests {
     fn both_forms_of_a_list_are_read() {
         let whole = entries();
         let lines: Vec<_> = whole.iter().map(ToString::to_string).collect();
-        assert_eq!(read(&lines.join("\n")).unwrap(), whole);
-        assert_eq!(read(&Value::Array(whole.clone()).to_string()).unwrap(), whole);
-        assert!(read("{").is_err());
+        for text in [lines.join("\n"), Value::Array(whole).to_string()] {
+            assert_eq!(verify(read(text.as_bytes()).unwrap(), None).unwrap()["entries"], 5);
+        }
+        assert!(read(&b"{"[..]).is_err());
     }
 }

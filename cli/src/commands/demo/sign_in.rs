@@ -27,6 +27,7 @@ pub(super) fn configure(mesh: &mut Mesh, path: &Path) -> anyhow::Result<()> {
     write_private(&token_file(mesh), &token)?;
     mesh.show_token(&token);
     set_http(mesh, "oidc", oidc)?;
+    set_http(mesh, "trust_loopback", &false.into())?;
     set_http(mesh, "admin_token", &Value::try_from(token_file(mesh))?)
 }
 

@@ -17,6 +17,7 @@ pub(super) const LISTS: &[Column] = &[
     Column { heading: "ENTRIES", cell: |list| at(list, "/entries") },
     Column { heading: "MATCHED", cell: |list| at(list, "/matched") },
     Column { heading: "CHANGED", cell: |list| at(list, "/changed_at") },
+    Column { heading: "INCOMPLETE", cell: |list| at(list, "/incomplete") },
 ];
 
 /// Rows and removed entries that the table format names.
@@ -30,6 +31,9 @@ pub(super) struct Import {
     /// Show the column mapping, each row's outcome and the removals, without importing
     #[arg(long)]
     dry_run: bool,
+    /// Import although over a tenth of the list, or a whole field, is removed
+    #[arg(long)]
+    allow_removals: bool,
     /// Replace the list of this site
     #[arg(long)]
     site: Option<String>,
@@ -61,6 +65,7 @@ impl Import {
     pub(super) fn run(&self, access: &Access, out: &mut dyn Write) -> Result<(), Failure> {
         let mut asked = query([("site", &self.site), ("list", &self.list)]);
         asked.push(("dry_run", self.dry_run.to_string()));
+        asked.extend(self.allow_removals.then(|| ("allow_removals", "true".to_owned())));
         asked.extend(repeated("status", &self.status));
         asked.extend(repeated("class", &self.class));
         let is_brief = access.output == Format::Table;

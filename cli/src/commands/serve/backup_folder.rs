@@ -7,16 +7,20 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use wardmesh_common::id::TenantId;
+use wardmesh_common::space::Room;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::calendar::{NOTABLE_STEP, Times};
-use wardmesh_node::backup;
+use wardmesh_node::backup::SideFile;
 use wardmesh_query::backend::machine::Fault;
 
 use super::recovery::STEM;
 use crate::commands::prelude::*;
 
 const PREFIX: &str = "wardmesh-";
+
+/// Twice the free space below which a node takes no more events.
+const SPARE_BYTES: u64 = 1 << 30;
 
 /// Folders that are emptied at a reboot, or at each stop of the packaged service.
 const TEMPORARY: [&str; 3] = ["/tmp", "/var/tmp", "/dev/shm"];
@@ -60,15 +64,37 @@ pub(super) fn is_used(folder: &Path) -> bool {
     !backups(folder).is_empty() || folder.join(format!("{STEM}.age")).exists()
 }
 
-/// Deletes the traffic history of the backups from `from` on, except for that of `latest`.
-pub(super) fn keep_one_history(
+/// Whether a folder's latest backup is not encrypted.
+pub(super) fn has_plain_backups(folder: &Path) -> bool {
+    backups(folder)
+        .pop()
+        .is_some_and(|(_, file)| file.extension().is_some_and(|ending| ending != "age"))
+}
+
+/// Deletes the oldest traffic histories from `from` on, while the disk lacks room for two more backups. The latest stays.
+///
+/// `free` measures the disk, which may also hold the server's data.
+pub(super) fn make_room(
     folder: &Path,
     from: Timestamp,
-    latest: &Path,
+    free: impl Fn() -> u64,
 ) -> std::io::Result<()> {
-    let older = backups(folder).into_iter().filter(|(at, file)| *at >= from && file != latest);
-    let histories = older.map(|(_, file)| backup::rollups_path(&file));
-    histories.filter(|file| file.exists()).try_for_each(std::fs::remove_file)
+    let own = backups(folder).into_iter().filter(|(at, _)| *at >= from).map(|(_, file)| file);
+    let mut with_history = Vec::from_iter(own.filter(|file| SideFile::Rollups.path(file).exists()));
+    let Some(latest) = with_history.pop() else { return Ok(()) };
+    let bytes: u64 =
+        files_of(latest).filter_map(|file| file.metadata().ok()).map(|file| file.len()).sum();
+    let excess = with_history.iter().take_while(|_| free() < 2 * bytes + SPARE_BYTES);
+    excess.map(|file| SideFile::Rollups.path(file)).try_for_each(std::fs::remove_file)
+}
+
+pub(super) fn free_bytes(folder: &Path) -> u64 {
+    Room::of(folder).unwrap_or(Room::UNKNOWN).free
+}
+
+/// A backup's side files, and then itself.
+pub(super) fn files_of(backup: PathBuf) -> impl Iterator<Item = PathBuf> {
+    SideFile::ALL.map(|side| side.path(&backup)).into_iter().chain([backup])
 }
 
 /// Creates the folder, and writes a byte to it.
@@ -119,8 +145,10 @@ pub(super) fn redate(folder: &Path, now: Timestamp, times: Times) -> bool {
         if let Some(free) = earlier.find(|path| !path.exists())
             && std::fs::rename(&file, &free).is_ok()
         {
-            // Most backups have no rollups.
-            let _ = std::fs::rename(backup::rollups_path(&file), backup::rollups_path(&free));
+            for side in SideFile::ALL {
+                // A backup need not have one.
+                let _ = std::fs::rename(side.path(&file), side.path(&free));
+            }
             has_renamed = true;
         }
     }
@@ -149,8 +177,9 @@ impl Rotation {
             if counted.last().is_none_or(|later| later.since(at) >= self.every / 2) {
                 counted.push(at);
             }
-            let files = [backup::rollups_path(&file), file].into_iter();
-            for file in files.filter(|file| counted.len() > self.keep.get() && file.exists()) {
+            for file in
+                files_of(file).filter(|file| counted.len() > self.keep.get() && file.exists())
+            {
                 std::fs::remove_file(&file)
                     .with_context(|| format!("cannot delete the old backup {}", file.display()))?;
             }
@@ -199,5 +228,19 @@ fn neither_a_step_nor_a_new_server_pushes_a_backup_out() -> anyhow::Result<()> {
     assert_eq!(kept_at(50)?, [1, 24, 48, 49, 50]);
     add(74)?;
     assert_eq!(kept_at(74)?, [1, 48, 49, 50, 74]);
+    Ok(())
+}
+
+#[test]
+fn a_short_disk_costs_the_oldest_histories_and_no_backup() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let files = [1, 2, 3, 4]
+        .map(|day| folder.path().join(name(Timestamp::from_parts(day * 86_400, 0), true)));
+    files.iter().cloned().flat_map(files_of).try_for_each(|file| std::fs::write(file, "1"))?;
+    let histories = || files.each_ref().map(|file| SideFile::Rollups.path(file).exists());
+    make_room(folder.path(), Timestamp::EPOCH, || if histories()[1] { 0 } else { u64::MAX })?;
+    assert_eq!(histories(), [false, false, true, true]);
+    make_room(folder.path(), Timestamp::EPOCH, || 0)?;
+    assert_eq!((histories(), backups(folder.path()).len()), ([false, false, false, true], 4));
     Ok(())
 }

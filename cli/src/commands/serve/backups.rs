@@ -8,14 +8,16 @@ use std::time::{Duration, Instant};
 use wardmesh_common::clock;
 use wardmesh_common::time::{Timestamp, span};
 use wardmesh_domain::state::calendar::NOTABLE_STEP;
+use wardmesh_node::backup::SideFile;
 use wardmesh_query::backend::machine::Fault;
 
 use super::Running;
 use super::backup_folder::{
-    Rotation, backups, founded, keep_one_history, name, place_warning, redate, try_folder,
+    Rotation, backups, files_of, founded, free_bytes, make_room, name, place_warning, redate,
+    try_folder,
 };
 use super::choices::{Choices, recipients};
-use super::directory::{RESTORED_FROM, SETTINGS};
+use super::directory::RESTORED_FROM;
 use super::job::Outcome;
 use crate::commands::prelude::*;
 use crate::commands::snapshot::encryption::{Recipient, RecipientParser};
@@ -41,6 +43,8 @@ pub(super) struct Schedule {
     #[arg(long, value_name = "DIR")]
     pub(super) backup_dir: Option<PathBuf>,
     /// Encrypt them and the recovery file to this age public key (repeatable)
+    ///
+    /// By default, a key is made as backup-key.txt in the data directory. Move it to another machine.
     #[arg(long, value_name = "KEY", requires = "backup_dir", value_parser = RecipientParser)]
     pub(super) backup_recipient: Vec<Recipient>,
     /// Make one this often
@@ -49,7 +53,7 @@ pub(super) struct Schedule {
     /// Keep this many, and delete older ones
     #[arg(long, value_name = "N", default_value_t = KEEP, requires = "backup_dir")]
     backup_keep: NonZeroUsize,
-    /// Also back up the traffic rollups, in full each time
+    /// Keep every backup's traffic history even on a short disk, and fail without it
     #[arg(long, requires = "backup_dir")]
     backup_rollups: bool,
 }
@@ -59,9 +63,10 @@ impl Schedule {
         let Some(folder) = &self.backup_dir else { return };
         let keys: Vec<_> = self.backup_recipient.iter().map(Recipient::to_string).collect();
         choices.backup_dir = Some(std::path::absolute(folder).unwrap_or_else(|_| folder.clone()));
-        choices.backup_recipient = (!keys.is_empty()).then(|| keys.join(" "));
-        choices.recovery_recipient =
-            choices.backup_recipient.clone().or(choices.recovery_recipient.take());
+        if !keys.is_empty() {
+            choices.backup_recipient = Some(keys.join(" "));
+            choices.recovery_recipient = Some(keys.join(" "));
+        }
         choices.backup_every = Some(self.backup_every.clone());
         choices.backup_keep = Some(self.backup_keep);
         choices.backup_rollups = self.backup_rollups;
@@ -71,30 +76,25 @@ impl Schedule {
 fn save(client: &Client, destination: &Destination<'_>, with_rollups: bool) -> Result<(), Failure> {
     let wanted = vec![("min_index", client.get("/api/v1/cluster", &[])?["applied"].to_string())];
     patiently(|| destination.snapshot(client, &wanted))?;
-    if with_rollups {
+    let needed = [SideFile::Audit].into_iter().chain(with_rollups.then_some(SideFile::Rollups));
+    for side in needed {
         // Retries must not fill the folder with incomplete backups.
-        patiently(|| destination.rollups(client, &wanted))
-            .inspect_err(|_| drop(std::fs::remove_file(destination.file)))?;
+        patiently(|| destination.side_file(side, client, &wanted)).inspect_err(|_| {
+            files_of(destination.file.to_owned()).for_each(|file| drop(std::fs::remove_file(file)));
+        })?;
     }
     Ok(())
 }
 
-/// Saves the traffic history beside a new backup, in place of the earlier copy. Returns a warning if a restore would lack it.
+/// Saves the traffic history beside a new backup. Returns a warning if a restore would lack it.
 fn copy_history(running: &Running, destination: &Destination<'_>, folder: &Path) -> Option<Fault> {
     let from = founded(&running.replica.state());
-    let copied = patiently(|| destination.rollups(&running.client, &Vec::new()))
-        .and_then(|_| Ok(keep_one_history(folder, from, destination.file)?));
-    let message = format!("the latest backup has no traffic history: {:#}", copied.err()?);
+    let copied =
+        patiently(|| destination.side_file(SideFile::Rollups, &running.client, &Vec::new()));
+    let freed = make_room(folder, from, || free_bytes(folder));
+    let cause = copied.and_then(|_| Ok(freed?)).err()?;
+    let message = format!("the latest backup has no traffic history: {cause:#}");
     Some(Fault::warning("backup", message, "check the free space of both disks"))
-}
-
-/// The warning for a folder from before release 0.6.0.
-fn history_advice(running: &Running, choices: &Choices) -> Option<Fault> {
-    let message =
-        "the backups have no traffic history, so detection would learn again after a restore";
-    let remedy = format!("set keep_history = true in {SETTINGS} while the server is stopped");
-    let is_kept = choices.backup_rollups || running.settings().keep_history;
-    (!is_kept).then(|| Fault::warning("backup", message, remedy))
 }
 
 /// The age at which a backup is overdue.
@@ -149,7 +149,7 @@ impl Scheduler {
         let fault = self.reported.clone().or(self.history_fault.clone());
         let backoff = self.failing_since.map_or(Duration::ZERO, |since| since.elapsed() / 2);
         Outcome {
-            fault: fault.or_else(warning).or_else(|| history_advice(&self.running, &choices)),
+            fault: fault.or_else(warning),
             pause: backoff.clamp(PERIOD, RETRY_MAX).min(every),
         }
     }
@@ -178,11 +178,9 @@ impl Scheduler {
         });
         if fault.is_none() {
             self.failing_since = None;
-            let needs_copy = self.running.settings().keep_history
-                && !choices.backup_rollups
-                && replica.store().rollups().is_some();
-            self.history_fault =
-                needs_copy.then(|| copy_history(&self.running, &destination, folder)).flatten();
+            self.history_fault = (!choices.backup_rollups)
+                .then(|| copy_history(&self.running, &destination, folder))
+                .flatten();
         } else if fault == self.reported {
             return;
         }

@@ -12,8 +12,8 @@ use wardmesh_query::backend::machine::MachineChange;
 use super::addresses::{self, LOOPBACK};
 use super::choices::{CERTIFICATE, Choices, IN_DATA, KEY, recipients};
 use super::controls::Controls;
-use super::directory::HTTPS;
-use super::{backup_folder, certificate, configs, sensor};
+use super::directory::{BACKUP_KEY, HTTPS};
+use super::{backup_folder, backup_key, certificate, configs, sensor};
 use crate::commands::certs::parse_host;
 use crate::commands::prelude::*;
 
@@ -77,8 +77,8 @@ impl Draft<'_> {
         backup_folder::try_folder(folder)
             .map_err(|fault| anyhow::anyhow!("{}; {}", fault.message, fault.remedy))?;
         self.choices.backup_dir = Some(folder.to_owned());
-        self.choices.backup_recipient = recipient;
-        Ok(())
+        self.choices.backup_recipient = recipient.or(self.choices.backup_recipient.take());
+        backup_key::provide(&self.controls.directory, &mut self.choices)
     }
 
     /// Listens on every interface under a name, or without one only on loopback.
@@ -183,6 +183,10 @@ pub(super) fn apply(controls: &Controls, change: MachineChange) -> anyhow::Resul
             draft.back_up(Path::new(&dir), recipient)?;
             draft.commit()?;
             controls.backups.request();
+        }
+        MachineChange::BackupKeySaved => {
+            let file = controls.directory.path(BACKUP_KEY);
+            file.exists().then(|| std::fs::remove_file(file)).transpose()?;
         }
         MachineChange::Recovery { recipient } => {
             draft.unless_flag("--backup-recipient")?;

@@ -159,7 +159,7 @@ pub(super) fn sensor(controls: &Controls) -> anyhow::Result<()> {
         uplink: UplinkConfig { addresses, backoff_max_ms: 1_000, ..UplinkConfig::default() },
         spool: sensor::SpoolConfig {
             folder,
-            budget_bytes: Limits::load(directory)?.spool_bytes,
+            budget_bytes: Some(Limits::load(directory)?.spool_bytes),
             ..sensor::SpoolConfig::default()
         },
         capture: sensor::CaptureConfig { interfaces, ..sensor::CaptureConfig::default() },

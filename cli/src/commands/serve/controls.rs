@@ -10,7 +10,7 @@ use wardmesh_query::backend::machine::{Machine, MachineChange, MachineHealth, Ma
 
 use super::addresses::Addresses;
 use super::choices::Choices;
-use super::directory::Directory;
+use super::directory::{BACKUP_KEY, Directory};
 use super::job::Job;
 use super::settings::Settings;
 use super::{Args, changes, recovery, sensor};
@@ -161,6 +161,7 @@ impl Machine for Controls {
             backup_error: backups.error(),
             backup_dir: choices.backup_dir.as_ref().map(|folder| folder.display().to_string()),
             backup_recipients: words(&choices.backup_recipient),
+            backup_key_unsaved: self.directory.path(BACKUP_KEY).exists(),
             recovery_recipients: words(&choices.recovery_recipient),
             recovery_error: self.recovery.progress().error(),
             flags: self.flags(),
@@ -196,6 +197,11 @@ impl Machine for Controls {
         if self.started_with.needs_restart_for(&self.choices()) {
             self.restart_wanted.notify_one();
         }
+    }
+
+    fn backup_key(&self) -> Result<String, String> {
+        let key = self.directory.read(BACKUP_KEY).map_err(|cause| worded(&cause))?;
+        key.ok_or_else(|| "This machine no longer has the backups' key.".to_owned())
     }
 
     fn recovery_file(&self) -> Result<Vec<u8>, String> {

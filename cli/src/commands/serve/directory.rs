@@ -29,6 +29,8 @@ pub(super) const RESTORED_FROM: &str = "restored-from";
 pub(super) const RESTORING: &str = "restoring";
 /// Exists from a start that found the node's data gone, until a restore or until a person deletes it.
 pub(super) const DATA_LOST: &str = "data-lost";
+/// The private key of the backups, until a person has saved it.
+pub(super) const BACKUP_KEY: &str = "backup-key.txt";
 pub(super) const TOKEN: &str = "admin-token";
 pub(super) const AUTHORITY: &str = "authority";
 /// Beside the CAs, so that a node that joins gets it with them.

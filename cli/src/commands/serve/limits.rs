@@ -25,7 +25,7 @@ impl Default for Limits {
     fn default() -> Self {
         Self {
             archive_bytes: wardmesh_node::config::RetentionConfig::default().archive_bytes,
-            spool_bytes: wardmesh_sensor::config::SpoolConfig::default().budget_bytes,
+            spool_bytes: 1_024 * MIB,
         }
     }
 }

@@ -9,7 +9,7 @@ use wardmesh_sensor::capture::live::link::Link;
 
 use super::addresses::Addresses;
 use super::directory::{DATA_LOST, Directory};
-use super::{Running, certificate, identity, sensor};
+use super::{Running, backup_key, certificate, identity, sensor};
 use crate::commands::prelude::*;
 
 pub(super) const PERIOD: Duration = Duration::from_secs(2);
@@ -135,6 +135,7 @@ pub(super) fn check(running: &Running) {
         check_capture(running, &mut health);
     }
     health.faults.extend(data_fault(&running.directory));
+    health.faults.extend(backup_key::fault(&running.directory));
     health.faults.extend(certificate_fault(running));
     health.faults.extend(running.addresses.fault.clone());
     let before = running.set_health(health.clone());

@@ -4,12 +4,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::ensure;
-use wardmesh_node::backup;
+use wardmesh_node::backup::{self, SideFile};
 use wardmesh_node::config::DeliveryConfig;
 
 use super::directory::{
-    ACCOUNT_KEY, AUTHORITY, Directory, KEYS, NODE_DATA, RECOVERY_MARK, RESTORED_FROM, RESTORING,
-    SETTINGS, TOKEN,
+    ACCOUNT_KEY, AUTHORITY, BACKUP_KEY, Directory, KEYS, NODE_DATA, RECOVERY_MARK, RESTORED_FROM,
+    RESTORING, SETTINGS, TOKEN,
 };
 use super::recovery::{Contents, SENSOR_KEYS, STEM};
 use crate::commands::prelude::*;
@@ -91,10 +91,15 @@ struct Recovery {
 
 impl Flags {
     /// The first recovery file that belongs to the backup. If there are some, one must.
-    fn recovery(&self, backup: &Path, decrypted: &Path) -> Result<Option<Recovery>, Failure> {
+    fn recovery(
+        &self,
+        backup: &Path,
+        decrypted: &Path,
+        identity: Option<&Path>,
+    ) -> Result<Option<Recovery>, Failure> {
         let files = self.recovery.clone().map_or_else(|| beside(backup), |file| vec![file]);
         let Some(first) = files.first() else { return Ok(None) };
-        let identity = self.identity.as_ref().ok_or_else(|| {
+        let identity = identity.ok_or_else(|| {
             Failure::Usage(format!(
                 "{} is encrypted: name the private key's file with --identity, or move it away to restore without it",
                 first.display()
@@ -151,21 +156,28 @@ impl Flags {
             }
             return Err(Failure::Usage(format!("the data directory is in use; {advice}")));
         }
-        let opened = Opened::new(&file, self.identity.as_deref(), &directory.path(""))?;
+        let identity = self
+            .identity
+            .clone()
+            .or_else(|| Some(directory.path(BACKUP_KEY)).filter(|key| key.exists()));
+        let opened = Opened::new(&file, identity.as_deref(), &directory.path(""))?;
         let checked = backup::examine(&opened.path).context(name.clone())?;
-        let has_history = backup::has_rollups(&opened.path, &checked).context(name.clone())?;
-        let recovery = self.recovery(&file, &opened.path)?;
+        let has_history =
+            SideFile::Rollups.is_beside(&opened.path, &checked).context(name.clone())?;
+        SideFile::Audit.is_beside(&opened.path, &checked).context(name.clone())?;
+        let recovery = self.recovery(&file, &opened.path, identity.as_deref())?;
         recovery.iter().try_for_each(|recovery| recovery.check_keys(directory))?;
         directory.write(RESTORING, &name)?;
         recovery.iter().try_for_each(|recovery| recovery.unpack(directory))?;
         directory.write(RESTORED_FROM, &name)?;
-        backup::restore(&opened.path, &data, None).context(name)?;
+        let restored = backup::restore((&opened.path, &file), &data, None).context(name)?;
         fs::remove_file(directory.path(RESTORING))?;
         note(&format!(
             "Restored the backup of {}, with {}.",
             checked.taken_at,
             wardmesh_common::wording::counted(checked.devices as u64, "device")
         ));
+        restored.notes.iter().for_each(|line| note(&format!("  {line}")));
         if !has_history {
             note(
                 "This backup has no traffic history. Connections start empty, and detection learns again: until then it misses most attacks.",
@@ -210,7 +222,7 @@ impl Recovery {
 /// Tells what a restore leaves to do. Call it before any missing file is created.
 pub(super) fn explain(directory: &Directory) {
     note(
-        "All console sessions end. Repeat the revocations made after the backup: of people, passwords, links, tokens and sensors.",
+        "All console sessions end. Later revocations are kept if their file lay beside the backup or in this directory.",
     );
     let lost: Vec<_> = LOSSES.iter().filter(|(name, _)| !directory.path(name).exists()).collect();
     if !lost.is_empty() && !directory.path(RECOVERY_MARK).exists() {

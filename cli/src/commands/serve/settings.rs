@@ -24,9 +24,6 @@ pub(super) struct Settings {
     pub(super) raft_port: u16,
     /// The node never creates a cluster, even if it is restarted without `--join`.
     pub(super) join: bool,
-    /// The latest backup has the traffic history beside it. Folders from before release 0.6.0 do not.
-    #[serde(default)]
-    pub(super) keep_history: bool,
     /// The ID of the built-in sensor.
     pub(super) sensor: Option<String>,
     /// The interface on which each configured address was last found.
@@ -87,7 +84,6 @@ impl Settings {
             ingest_port,
             raft_port,
             join: false,
-            keep_history: true,
             sensor: None,
             interfaces: BTreeMap::new(),
         })

@@ -6,16 +6,18 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
+use age::secrecy::ExposeSecret;
 use age::{Decryptor, Encryptor, IdentityFile};
 use anyhow::Context;
 use tempfile::TempDir;
-use wardmesh_node::backup;
+use wardmesh_node::backup::SideFile;
 
 use crate::failure::Failure;
 
 /// The start of the name of a decrypted copy's folder.
 pub(crate) const COPY_PREFIX: &str = "decrypted-";
 
+const PUBLIC_KEY: &str = "# public key: ";
 const MAGIC: &[u8] = b"age-encryption.org/";
 const ARMOR: &[u8] = b"-----BEGIN AGE ENCRYPTED FILE-----";
 
@@ -76,6 +78,19 @@ impl clap::builder::TypedValueParser for RecipientParser {
     }
 }
 
+/// A new private key's file, as `age-keygen` writes it, and its public key.
+#[expect(deprecated, reason = "age before 1.3 reads only classic keys")]
+pub(crate) fn new_key() -> (String, Recipient) {
+    let key = age::x25519::Identity::generate();
+    let public = key.to_public().to_string();
+    (format!("{PUBLIC_KEY}{public}\n{}\n", key.to_string().expose_secret()), Recipient(public))
+}
+
+/// The public key in a file of [`new_key`].
+pub(crate) fn public_key(file: &str) -> Option<Recipient> {
+    file.lines().find_map(|line| line.strip_prefix(PUBLIC_KEY)?.parse().ok())
+}
+
 /// Lets `fill` write a file, through encryption if there are recipients.
 pub(crate) fn write(
     file: &mut dyn Write,
@@ -100,7 +115,7 @@ pub(crate) struct Opened {
 }
 
 impl Opened {
-    /// Decrypts an encrypted backup and its rollups into a private folder in `scratch`.
+    /// Decrypts an encrypted backup and its side files into a private folder in `scratch`.
     pub(crate) fn new(
         file: &Path,
         identity: Option<&Path>,
@@ -124,9 +139,9 @@ impl Opened {
         });
         let folder = folder.with_context(|| format!("cannot write to {}", scratch.display()))?;
         let path = folder.path().join("snapshot");
-        let rollups = Some((backup::rollups_path(file), backup::rollups_path(&path)))
-            .filter(|(own, _)| own.exists());
-        for (from, to) in [(file.to_owned(), path.clone())].into_iter().chain(rollups) {
+        let sides = SideFile::ALL.into_iter().map(|side| (side.path(file), side.path(&path)));
+        let sides = sides.filter(|(own, _)| own.exists());
+        for (from, to) in [(file.to_owned(), path.clone())].into_iter().chain(sides) {
             decrypt(&from, identity, &mut File::create(to)?).with_context(|| {
                 format!("cannot decrypt {} with {}", from.display(), identity.display())
             })?;

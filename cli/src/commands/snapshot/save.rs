@@ -1,11 +1,11 @@
-//! Downloads a snapshot and its rollups into files, which appear only when every checksum has held.
+//! Downloads a snapshot and its side files into files, which appear only when every checksum has held.
 
 use std::fs::File;
-use std::io::{self, PipeReader, PipeWriter};
+use std::io::{self, BufRead, BufReader, PipeReader, PipeWriter};
 use std::path::Path;
 
 use tempfile::NamedTempFile;
-use wardmesh_node::backup;
+use wardmesh_node::backup::{self, SideFile};
 
 use super::encryption::{self, Recipient};
 use crate::commands::prelude::*;
@@ -35,25 +35,46 @@ impl Destination<'_> {
     /// Saves the snapshot. Returns its last log index and the file's length.
     pub(crate) fn snapshot(&self, client: &Client, query: &Query) -> Result<(u64, u64), Failure> {
         let download = |to: &mut dyn Write| client.download("/api/v1/cluster/snapshot", query, to);
-        self.save(self.file, download, |arriving| backup::check_stream(arriving))
+        let saved =
+            self.save(self.file, download, |arriving| backup::check_stream(arriving).map(Some))?;
+        Ok(saved.context("no snapshot arrived")?)
     }
 
-    /// Saves the rollups beside it, and returns the file's length.
-    pub(crate) fn rollups(&self, client: &Client, query: &Query) -> Result<u64, Failure> {
-        let download = |to: &mut dyn Write| client.download("/api/v1/cluster/rollups", query, to);
-        Ok(self
-            .save(&backup::rollups_path(self.file), download, |arriving| {
-                backup::check_rollups_stream(arriving)
-            })?
-            .1)
+    /// Saves a side file, and returns its length. If the node has none, removes that of an earlier backup.
+    pub(crate) fn side_file(
+        &self,
+        side: SideFile,
+        client: &Client,
+        query: &Query,
+    ) -> Result<Option<u64>, Failure> {
+        let (file, route) = (side.path(self.file), format!("/api/v1/cluster/{}", side.name()));
+        let download = |to: &mut dyn Write| match client.download(&route, query, to) {
+            // The node is of an earlier release, or keeps no rollups.
+            Err(Failure::Problem(problem))
+                if problem.status == 404 || problem.code == "refused" =>
+            {
+                Ok(())
+            }
+            downloaded => downloaded,
+        };
+        let saved = self.save(&file, download, |arriving| {
+            let mut arriving = BufReader::new(arriving);
+            let has_content = !arriving.fill_buf()?.is_empty();
+            has_content.then(|| side.check(arriving)).transpose()
+        })?;
+        if saved.is_none() && file.exists() {
+            std::fs::remove_file(&file).with_context(|| file.display().to_string())?;
+        }
+        Ok(saved.map(|(_, bytes)| bytes))
     }
 
+    /// Writes nothing if `check` returns `None`.
     fn save<T: Send>(
         &self,
         file: &Path,
         download: impl FnOnce(&mut dyn Write) -> Result<(), Failure>,
-        check: fn(&PipeReader) -> io::Result<T>,
-    ) -> Result<(T, u64), Failure> {
+        check: impl FnOnce(&PipeReader) -> io::Result<Option<T>> + Send,
+    ) -> Result<Option<(T, u64)>, Failure> {
         let folder =
             file.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
         let draft = NamedTempFile::new_in(folder)
@@ -72,13 +93,13 @@ impl Destination<'_> {
                 checker.join().unwrap_or_else(|_| Err(io::Error::other("the check failed")))
             })
         })?;
-        let checked = checked.context("what arrived is not whole")?;
+        let Some(checked) = checked.context("what arrived is not whole")? else { return Ok(None) };
         let keep = || {
             draft.as_file().sync_all()?;
             let bytes = draft.persist(file)?.metadata()?.len();
             File::open(folder)?.sync_all().map(|()| bytes)
         };
-        Ok((checked, keep().with_context(|| file.display().to_string())?))
+        Ok(Some((checked, keep().with_context(|| file.display().to_string())?)))
     }
 }
 

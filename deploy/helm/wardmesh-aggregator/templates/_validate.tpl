@@ -45,6 +45,13 @@
 {{- if and ((.Values.history).clickhouse).fallbackUrls (not ((.Values.history).clickhouse).cluster) -}}
   {{- $faults = append $faults "history.clickhouse.fallbackUrls: requires history.clickhouse.cluster" -}}
 {{- end -}}
+{{- with (.Values.history).clickhouse -}}
+  {{- range concat (list .url) (.fallbackUrls | default list) -}}
+    {{- if and $.Values.history.clickhouse.existingSecret (hasPrefix "http://" (. | default "")) -}}
+      {{- $faults = append $faults "history.clickhouse: the password is not sent in clear; use https://" -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
 {{- if and .Values.backup.recipients .Values.backup.archive -}}
   {{- $faults = append $faults "backup.recipients: the backup of events cannot be encrypted; turn backup.archive off" -}}
 {{- end -}}

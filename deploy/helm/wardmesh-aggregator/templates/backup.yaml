@@ -11,7 +11,7 @@ metadata:
     helm.sh/resource-policy: keep
 spec:
   accessModes: [ReadWriteOnce]
-  {{- with .Values.backup.storageClass }}
+  {{- with .Values.backup.storageClass | default .Values.persistence.storageClass }}
   storageClassName: {{ . }}
   {{- end }}
   resources:
@@ -24,6 +24,7 @@ spec:
 {{- $options = concat $options (list "--recipient" .) }}
 {{- end }}
 {{- $suffix := ternary "snapshot" "snapshot.age" (empty $options) }}
+{{- $options = append $options (ternary "--rollups" "--rollups=false" .Values.backup.rollups) }}
 {{- $weekdays := pick .Values.backup.schedules "monday" "tuesday" "wednesday" "thursday" "friday" "saturday" "sunday" }}
 {{- $maxAge := .Values.backup.maxAge | default (ternary "26h" "32d" (eq (values $weekdays | compact | len) 7)) }}
 {{- /* A variable, because older images would refuse the flag. */}}
@@ -41,9 +42,6 @@ spec:
   # Retries for about an hour, until the cluster is initialised.
   backoffLimit: 16
   template: {{- $pod | nindent 4 }}
-{{- if .Values.backup.rollups }}
-{{- $options = append $options "--rollups" }}
-{{- end }}
 {{- if .Values.backup.archive }}
 {{- $half := .Values.backup.size | trimSuffix "Gi" | int64 | mul 536870912 }}
 {{- $options = concat $options (list "--archive" "/backup/events" "--archive-max-bytes" (toString $half)) }}

@@ -1,4 +1,5 @@
 {{- include "wardmesh-aggregator.validate" . -}}
+{{- include "wardmesh-aggregator.keepQuorum" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

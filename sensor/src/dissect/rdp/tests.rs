@@ -21,12 +21,8 @@ fn requests_and_confirmations() {
     let cookie = |text: &str| ascii(&format!("Cookie: {text}\r\n"));
     let cases = [
         (REQUEST, "01 00 0800 0b000000".to_owned(), "rdp.security=tls|credssp|credssp-ex"),
-        (REQUEST, cookie("mstshash=ward"), "rdp.cookie=ward rdp.security=rdp"),
-        (
-            REQUEST,
-            cookie("mstshash=DOMAIN\\a.CANARY") + "01 00 0800 01000000",
-            "rdp.cookie=DOMAIN\\a. rdp.security=tls",
-        ),
+        (REQUEST, cookie("mstshash=ward"), "rdp.security=rdp"),
+        (REQUEST, cookie("mstshash=DOMAIN\\a.CANARY") + "01 00 0800 01000000", "rdp.security=tls"),
         (REQUEST, cookie("msts=3640205228.CANARY") + "0100080000000000", "rdp.security=rdp"),
         (CONFIRMATION, "02 1f 0800 02000000".to_owned(), "rdp.security=credssp"),
         (CONFIRMATION, "02 00 0800 00000000".to_owned(), "rdp.security=rdp"),

@@ -18,6 +18,21 @@ const CACHE_BYTES: u64 = 16 * 1024 * 1024;
 /// separate file that sled never syncs.
 const SEGMENT_BYTES: usize = 8 * 1024 * 1024;
 
+/// sled rewrites its pages, and reuses a segment only when half of it is dead.
+const AMPLIFICATION: u64 = 3;
+
+/// The segments that are being written or emptied.
+const OVERHEAD_BYTES: u64 = 3 * SEGMENT_BYTES as u64;
+
+/// The largest commit of a log's batches must fit.
+const FRAME_BYTES_MIN: u64 = 2 << 20;
+
+/// The bytes of frames that keep the spool's folder within a size on disk.
+#[must_use]
+pub fn frame_bytes_within(folder_bytes: u64) -> u64 {
+    (folder_bytes.saturating_sub(OVERHEAD_BYTES) / AMPLIFICATION).max(FRAME_BYTES_MIN)
+}
+
 /// An open database.
 #[derive(Debug)]
 pub(in crate::spool) struct Sled {

@@ -37,6 +37,8 @@ impl Spool {
     /// [`SpoolError`] if the disk failed or the writer has stopped. After a restart, either all of
     /// the archives and marks exist or none does.
     pub fn commit(&self, archives: Vec<Archive>, marks: Vec<Mark>) -> Result<Kept, SpoolError> {
+        let archives =
+            Vec::from_iter(archives.into_iter().map(|one| self.without_guests_names(one)));
         let (done, answer) = oneshot::channel();
         self.counts.queued.fetch_add(held(&archives), Ordering::AcqRel);
         let order = Order::Commit { archives, marks, done };

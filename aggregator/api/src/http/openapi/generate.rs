@@ -27,8 +27,7 @@ const HIDDEN: &str = "hidden";
             `Wardmesh-Applied-Index`, `Wardmesh-Leader` and `Wardmesh-Last-Contact-Ms` headers \
             report data freshness. Authentication uses bearer tokens, with role-based access \
             control (RBAC). Requests from the node's own host need no token if \
-            `http.trust_loopback` is on, which is the default only with neither \
-            `http.admin_token` nor single sign-on.",
+            `http.trust_loopback` is on.",
         license(name = "Apache-2.0", identifier = "Apache-2.0"),
         contact()
     ),

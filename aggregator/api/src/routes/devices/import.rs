@@ -19,12 +19,14 @@ operations! {
 /// `criticality`, `life_support`. Rows are matched by observed serial number, then MAC address, then
 /// assigned serial number, asset tag, host name and IP address. Matched devices take the row's values. Replaces
 /// the list that `site` and `list` select, or else the default list. Returns 409 before apply version 4.
+/// Also returns 409, and changes nothing, if over a tenth of the list or a whole field would be removed.
 /// The list remembers `column`, `status` and `class` for its later imports.
 #[describe(tag = "devices", operation_id = "import_devices",
     request_body(content = String, content_type = "text/csv", description = "CMMS inventory as \
         CSV or xlsx, at most 50 MiB."),
     params(("dry_run" = Option<bool>, Query, description = "Report the result without changing \
             anything."),
+        ("allow_removals" = Option<bool>, Query, description = "Remove any number of entries, and whole fields."),
         ("site" = Option<String>, Query, description = "Replace the list of this site."),
         ("list" = Option<String>, Query, description = "Replace the list with this name."),
         ("max_rows" = Option<u32>, Query, description = "Return at most this many `rows` and \
@@ -50,6 +52,10 @@ async fn import(api: Api, asked: Asked, Table(bytes): Table) -> Reply {
             classes: parameters.all("class").map(str::to_owned).collect(),
         }),
     };
-    let (index, view) = run(&api, &asked, request, bytes, Removals::All).await?;
+    let removals = match parameters.read("allow_removals")? {
+        Some(true) => Removals::All,
+        _ => Removals::FewOrStop,
+    };
+    let (index, view) = run(&api, &asked, request, bytes, removals).await?;
     Ok(aside(move || applied_at(index, Json(view).into_response())).await?)
 }

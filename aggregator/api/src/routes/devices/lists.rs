@@ -23,6 +23,8 @@ pub(super) struct EquipmentList {
     matched: u64,
     /// Time of the latest import that changed it.
     changed_at: String,
+    /// Whether that import is still running or was cut off, so that old and new entries are mixed.
+    incomplete: bool,
 }
 
 /// List equipment lists
@@ -39,6 +41,7 @@ async fn all(api: Api, request: ListRequest) -> Reply {
         entries: list.entries,
         matched: list.matched,
         changed_at: time(list.changed_at),
+        incomplete: state.is_incomplete(list),
     };
     request.answer(&state, state.rows::<Stored>(), |list| list.name.as_bytes().to_vec(), view)
 }

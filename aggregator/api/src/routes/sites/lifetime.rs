@@ -5,6 +5,7 @@ use wardmesh_domain::state::detection::undo::DEVICES_MAX;
 use wardmesh_domain::state::inventory::evidence::{Field, Lifecycle};
 
 use super::SiteView;
+use crate::query::requester::Requester;
 use crate::routes::prelude::*;
 
 operations! {
@@ -97,20 +98,26 @@ async fn retire(
     asked: Asked,
     Body(body): Body<SiteRetirement>,
 ) -> Reply {
-    if body.equipment == Equipment::Retired {
-        let site = id.parse().map_err(|_| Problem::no_such("site", &id))?;
-        retire_equipment(&api, &asked, site, reason(&body.reason, false)?).await?;
+    let site: SiteId = id.parse().map_err(|_| Problem::no_such("site", &id))?;
+    let devices = match body.equipment == Equipment::Retired {
+        true => equipment_of(&api, &asked, site).await?,
+        false => Vec::new(),
+    };
+    let (labelling, why) = (Requester::new(asked.principal.clone()), reason(&body.reason, false)?);
+    // The site goes first, so that a refusal labels nothing.
+    let answer = change(&api, asked, (&id, &body.reason), Intent::RetireSite).await?;
+    for part in devices.chunks(DEVICES_MAX) {
+        let labels = vec![(Field::Lifecycle, Lifecycle::Retired.as_str().to_owned())];
+        let (receipt, index) =
+            api.decide(&labelling, why.clone(), Intent::LabelMany((part.to_vec(), labels))).await?;
+        decided(receipt, "device", part[0])?;
+        api.applied_here(index, WAIT_DEFAULT).await?;
     }
-    change(&api, asked, (&id, &body.reason), Intent::RetireSite).await
+    Ok(answer)
 }
 
-/// Labels the devices that no site in operation, other than this one, has seen.
-async fn retire_equipment(
-    api: &Api,
-    asked: &Asked,
-    site: SiteId,
-    why: String,
-) -> Result<(), Problem> {
+/// The devices that no site in operation, other than this one, has seen.
+async fn equipment_of(api: &Api, asked: &Asked, site: SiteId) -> Result<Vec<DeviceId>, Problem> {
     let (reader, principal) = (api.clone(), asked.principal.clone());
     let devices = crate::query::aside(move || {
         let state = reader.pinned(&principal);
@@ -121,13 +128,7 @@ async fn retire_equipment(
         });
         left.map(|one| one.id).collect::<Vec<_>>()
     });
-    for part in devices.await?.chunks(DEVICES_MAX) {
-        let labels = vec![(Field::Lifecycle, Lifecycle::Retired.as_str().to_owned())];
-        let (receipt, _) =
-            api.decide(asked, why.clone(), Intent::LabelMany((part.to_vec(), labels))).await?;
-        decided(receipt, "device", part[0])?;
-    }
-    Ok(())
+    Ok(devices.await?)
 }
 
 /// Reopen a retired site

@@ -370,3 +370,95 @@ fn mail_greets_with_a_full_name_or_an_address() {
         assert_eq!(server.join().unwrap(), greeting);
     }
 }
+
+#[test]
+fn no_secret_travels_in_clear_to_another_machine() {
+    let folder = tempfile::tempdir().unwrap();
+    for (name, text) in
+        [("token", "abc"), ("key", "whsec_YWJj"), ("url", "http://chat.example/T0/secret")]
+    {
+        std::fs::write(folder.path().join(name), text).unwrap();
+    }
+    let environment = Environment { secrets: Some(folder.path().into()), ..Environment::default() };
+    for (kind, url, secret, is_allowed) in [
+        (SinkType::Splunk, Some("http://siem.example"), Some("token"), false),
+        (SinkType::Alertmanager, Some("http://siem.example"), Some("token"), false),
+        (SinkType::Webhook, None, None, false),
+        (SinkType::Splunk, Some("http://127.0.0.1:1"), Some("token"), true),
+        (SinkType::Splunk, Some("https://siem.example"), Some("token"), true),
+        (SinkType::Webhook, Some("http://desk.example"), Some("key"), true),
+    ] {
+        let settings = Settings {
+            url: url.map(str::to_owned),
+            url_file: url.is_none().then(|| "url".to_owned()),
+            secret_file: secret.map(str::to_owned),
+            ..sink(kind, Format::Json, Topic::Findings).settings
+        };
+        let cause = Sender::new(environment.clone(), tenant(), settings).check().err();
+        assert_eq!(
+            cause.map(|text| text.contains("in clear")),
+            (!is_allowed).then_some(true),
+            "{url:?}"
+        );
+    }
+}
+
+#[test]
+fn a_workflow_that_was_turned_off_is_named_and_keeps_its_backlog() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = Some(format!("http://{}", listener.local_addr().unwrap()));
+    let settings =
+        Settings { url, ..sink(SinkType::Webhook, Format::Teams, Topic::Findings).settings };
+    let failure = std::thread::scope(|scope| {
+        scope.spawn(|| {
+            let (mut stream, body) = (
+                listener.accept().unwrap().0,
+                r#"{"error":{"code":"WorkflowTriggerIsNotEnabled"}}"#,
+            );
+            stream.peek(&mut [0]).unwrap();
+            write!(
+                stream,
+                "HTTP/1.1 400 Bad\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}",
+                body.len()
+            )
+            .unwrap();
+            std::io::read_to_string(stream).unwrap();
+        });
+        Sender::new(Environment::default(), tenant(), settings)
+            .send(&[Message::test(&tenant(), "chat", "", at(0))])
+            .unwrap_err()
+    });
+    assert!(failure.cause.contains("error WorkflowTriggerIsNotEnabled; turn"), "{}", failure.cause);
+    assert_eq!(failure.kind, Fault::Passing);
+}
+
+#[test]
+fn a_user_that_is_an_address_is_the_sender_and_an_error_names_the_server() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    let settings = Settings {
+        url: Some(format!("smtp://{address}")),
+        username: Some("alerts@example.org".to_owned()),
+        to: vec!["soc@example.com".to_owned()],
+        ..sink(SinkType::Email, Format::Text, Topic::Findings).settings
+    };
+    let mut sender = Sender::new(Environment::default(), tenant(), settings);
+    let mut send =
+        || sender.send(&[Message::test(&tenant(), "mail", "", at(0))]).unwrap_err().cause;
+    let (cause, said) = std::thread::scope(|scope| {
+        let server = scope.spawn(move || {
+            let mut stream = listener.accept().unwrap().0;
+            stream
+                .write_all(b"220 mail\r\n250 mail\r\n554 5.2.252 SendAsDenied\r\n221 bye\r\n")
+                .unwrap();
+            std::io::read_to_string(stream).unwrap()
+        });
+        (send(), server.join().unwrap())
+    });
+    assert!(said.contains("MAIL FROM:<alerts@example.org>"), "{said}");
+    assert!(
+        cause.starts_with(&format!("{address}: ")) && cause.contains("leave the sender empty"),
+        "{cause}"
+    );
+    assert!(send().starts_with(&format!("{address}: the connection was refused; check the port")));
+}

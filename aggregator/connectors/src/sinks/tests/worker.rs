@@ -534,3 +534,13 @@ fn a_doubtful_answer_to_a_heartbeat_is_first_retried_as_an_outage() {
         assert!(offer(&mut worker, &fleet, |_| false).is_empty(), "{tries}");
     }
 }
+
+#[test]
+fn a_quiet_chat_channel_gets_one_message_a_month() {
+    let mut fleet = Fleet::at(&["north"]);
+    let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Teams, Topic::Findings));
+    for (days, beats) in [(0, 0), (1, 1), (29, 0), (1, 1), (1, 0)] {
+        wait(&mut fleet, days * 86_400);
+        assert_eq!(offer(&mut worker, &fleet, |_| false).len(), beats, "{days}");
+    }
+}

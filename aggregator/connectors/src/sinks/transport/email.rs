@@ -20,6 +20,8 @@ use crate::outbound::{Trust, with_advice};
 use crate::sinks::formats::{batch_key, text};
 use crate::sinks::message::Message;
 
+const PORTS: &str = "check the port, which is usually 587 or 25 for smtp://, and 465 for smtps://";
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Tls {
     None,
@@ -52,25 +54,27 @@ impl Email {
     ) -> Result<Self, String> {
         let to: Vec<_> = settings.to.iter().map(|text| mailbox(text)).collect::<Result<_, _>>()?;
         let domain = to.first().map_or("localhost", |first| first.email.domain());
-        let from =
-            mailbox(settings.from.as_ref().unwrap_or(&format!("Wardmesh <wardmesh@{domain}>")))?;
+        // Exchange Online refuses any other sender than the user's mailbox.
+        let own = settings.username.clone().filter(|user| is_address(user));
+        let own = own.unwrap_or_else(|| format!("wardmesh@{domain}"));
+        let from = mailbox(settings.from.as_ref().unwrap_or(&format!("Wardmesh <{own}>")))?;
         let mut parameters = TlsParameters::builder(target.host());
         for der in trust.extra() {
             parameters = parameters
                 .add_root_certificate(Certificate::from_der(der.to_vec()).map_err(describe)?);
         }
         let parameters = parameters.build().map_err(describe)?;
-        let (port, tls) = match (target.option("tls", ["required", "none"])?, &target.secret) {
-            _ if target.url.scheme() == "smtps" => (465, Tls::Implicit),
+        let tls = match (target.option("tls", ["required", "none"])?, &target.secret) {
+            _ if target.url.scheme() == "smtps" => Tls::Implicit,
             (Some("none"), Some(_)) => {
                 return Err("a password needs TLS: remove ?tls=none".to_owned());
             }
-            (Some("none"), None) => (25, Tls::None),
-            (None, None) if trust.extra().is_empty() => (25, Tls::IfOffered),
-            _ => (25, Tls::Required),
+            (Some("none"), None) => Tls::None,
+            (None, None) if trust.extra().is_empty() => Tls::IfOffered,
+            _ => Tls::Required,
         };
         Ok(Self {
-            server: (target.host(), target.url.port().unwrap_or(port)),
+            server: (target.host(), target.port().unwrap_or_default()),
             hello: hello(&target.url, names)?,
             tls,
             verifying: parameters,
@@ -113,7 +117,10 @@ impl Email {
     fn connect(&self) -> Result<SmtpConnection, Failure> {
         let (host, port) = &self.server;
         let server =
-            self.trust.destinations.resolve(host, *port).map_err(|cause| cause.to_string())?;
+            self.trust.destinations.resolve(host, *port).map_err(|cause| match cause.kind() {
+                std::io::ErrorKind::PermissionDenied => cause.to_string(),
+                _ => "the name has no address; check its spelling, and this node's DNS".to_owned(),
+            })?;
         let mut connection = match self.connect_with(&server, &self.verifying) {
             Err(cause)
                 if !self.trust.extra().is_empty() && cause.to_string().contains("certificate") =>
@@ -133,7 +140,11 @@ impl Email {
                     true => Failure::new(
                         format!(
                             "{}; the next attempt is in 15 minutes, or when the secret changes",
-                            describe(cause)
+                            if self.oauth.is_some() {
+                                refused_token(&cause)
+                            } else {
+                                describe(cause)
+                            }
                         ),
                         Fault::Held(AFTER_REFUSED_LOGIN),
                     ),
@@ -184,7 +195,10 @@ impl Email {
         }
         connection.command(Data).map_err(describe)?;
         connection.message(&bytes).map_err(|cause| match cause.status() {
-            Some(_) if cause.is_permanent() => Failure::new(describe(cause), Fault::Rejected),
+            // A refused sender is a fault of the settings, so the mail waits.
+            Some(_) if cause.is_permanent() && enhanced_status(&cause) != "5.2.252" => {
+                Failure::new(describe(cause), Fault::Rejected)
+            }
             None if !is_timeout(&cause) => Failure::new(describe(cause), Fault::Doubtful),
             _ => describe(cause).into(),
         })?;
@@ -264,7 +278,11 @@ impl Transport for Email {
                 positions.iter().filter_map(|at| batch.get(*at)).cloned().collect();
             let refused = match self.send_to(&to, &messages) {
                 Ok(refused) => refused,
-                Err(failure) if !is_delivered => return Err(failure),
+                Err(mut failure) if !is_delivered => {
+                    failure.cause =
+                        format!("{}:{}: {}", self.server.0, self.server.1, failure.cause);
+                    return Err(failure);
+                }
                 Err(Failure { cause, .. }) => {
                     let deferred = |to: &Mailbox| Refusal {
                         address: to.email.to_string(),
@@ -367,19 +385,37 @@ fn mailbox(text: &str) -> Result<Mailbox, String> {
     parsed.ok_or_else(|| format!("invalid e-mail address '{text:.80}'"))
 }
 
-/// The reply code, and the enhanced status (RFC 3463) in words. The server's own text is left out.
-fn status(cause: &Error) -> String {
+/// The enhanced status (RFC 3463), such as `5.7.3`, or nothing.
+fn enhanced_status(cause: &Error) -> String {
     let text = std::error::Error::source(cause).map(ToString::to_string).unwrap_or_default();
     let is_status = |word: &&str| {
         word.len() <= 9
             && word.split('.').count() == 3
             && word.split('.').all(|part| part.parse::<u16>().is_ok())
     };
-    let enhanced = text.split_whitespace().next().filter(is_status).unwrap_or_default();
+    text.split_whitespace().next().filter(is_status).unwrap_or_default().to_owned()
+}
+
+fn codes(cause: &Error) -> String {
+    let code = cause.status().map(|code| code.to_string()).unwrap_or_default();
+    format!("code {code} {}", enhanced_status(cause)).trim_end().to_owned()
+}
+
+fn refused_token(cause: &Error) -> String {
+    format!(
+        "the mail server refused the token with {}: turn on SMTP AUTH for the mailbox, and give the application access to it",
+        codes(cause)
+    )
+}
+
+/// The reply's codes, and their meaning. The server's own text is left out.
+fn status(cause: &Error) -> String {
+    let enhanced = enhanced_status(cause);
     let meaning = match enhanced.get(2..).unwrap_or_default() {
         "1.1" | "1.10" => ": no such mailbox",
         "2.1" => ": the mailbox is disabled",
         "2.2" => ": the mailbox is full",
+        "2.252" | "7.60" => ": the user may not send as this sender, so leave the sender empty",
         "2.3" | "3.4" => ": the message is too large",
         "7.1" if cause.is_transient() => ": deferred by its policy, such as greylisting",
         "7.1" => ": not allowed by its policy, such as on relaying or content",
@@ -388,10 +424,7 @@ fn status(cause: &Error) -> String {
         "7.57" | "7.0" => ": it may require a login or TLS",
         _ => "",
     };
-    format!("code {} {enhanced}", cause.status().map(|code| code.to_string()).unwrap_or_default())
-        .trim_end()
-        .to_owned()
-        + meaning
+    codes(cause) + meaning
 }
 
 fn io_cause(cause: &Error) -> Option<&std::io::Error> {
@@ -414,8 +447,17 @@ fn describe(cause: Error) -> String {
     match cause.status() {
         Some(_) => format!("the mail server answered with {}", status(&cause)),
         None if is_disconnect(&cause) => DROPPED.to_owned(),
-        None if cause.is_response() => "the receiver's response is not valid SMTP".to_owned(),
-        None if is_timeout(&cause) => "the mail server timed out".to_owned(),
+        None if cause.is_response() => {
+            format!("the receiver's response is not valid SMTP; {PORTS}")
+        }
+        None if is_timeout(&cause) => {
+            format!("the mail server timed out; a firewall may block it, or else {PORTS}")
+        }
+        None if io_cause(&cause)
+            .is_some_and(|io| io.kind() == std::io::ErrorKind::ConnectionRefused) =>
+        {
+            format!("the connection was refused; {PORTS}")
+        }
         None => with_advice(&cause),
     }
 }

@@ -12,7 +12,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::sinks::{Format, Settings, SinkType};
 
 use super::{Failure, Fault, TIMEOUT, Target, Transport};
-use crate::outbound::{Trust, describe, retry_after, take_login};
+use crate::outbound::{Trust, check_encrypted, describe, retry_after, take_login};
 use crate::sinks::formats::{self, alertmanager, splunk};
 use crate::sinks::message::Message;
 
@@ -87,6 +87,11 @@ impl Http {
             take_login(&mut url).filter(|_| headers.iter().all(|(name, _)| name != "authorization"))
         {
             headers.push(header(&format!("authorization: Basic {}", BASE64.encode(&login)))?);
+        }
+        // A signing key does not travel.
+        let has_secret = headers.iter().any(|(name, _)| name != "x-splunk-request-channel");
+        if has_secret || settings.url_file.is_some() {
+            check_encrypted(&url)?;
         }
         Ok(Self {
             agent: trust.agent(&url, TIMEOUT),
@@ -170,11 +175,15 @@ impl Transport for Http {
         let mut answer = Vec::new();
         _ = response.body_mut().as_reader().take(RESPONSE_BYTES_MAX).read_to_end(&mut answer);
         let splunk_code = if self.kind == SinkType::Splunk { splunk_code(&answer) } else { None };
+        let teams_code = if self.format == Format::Teams { teams_code(&answer) } else { None };
         let (advice, kind) = match response.status().as_u16() {
             200..=299 => match self.false_success(&answer, splunk_code) {
                 Some(failure) => failure,
                 None => return Ok(()),
             },
+            _ if teams_code.as_deref() == Some("WorkflowTriggerIsNotEnabled") => {
+                ("; turn the channel's workflow on again in Teams", Fault::Passing)
+            }
             300..=399 => ("; redirects are not followed, so give the final URL", Fault::Passing),
             401 => ("; check the sink's secret", Fault::Passing),
             403 if splunk_code.is_some() => ("; check the sink's secret", Fault::Passing),
@@ -189,6 +198,7 @@ impl Transport for Http {
             _ => ("", Fault::Passing),
         };
         let reason = splunk_code.map(|code| format!(", Splunk code {code}{}", splunk_reason(code)));
+        let reason = reason.or(teams_code.map(|code| format!(", error {code}")));
         let cause = format!(
             "the receiver answered HTTP {}{}{advice}",
             response.status(),
@@ -196,6 +206,14 @@ impl Transport for Http {
         );
         Err(Failure { retry_after: retry_after(response.headers()), ..Failure::new(cause, kind) })
     }
+}
+
+/// The code of a workflow's error, if it is one word.
+fn teams_code(answer: &[u8]) -> Option<String> {
+    let answer: serde_json::Value = serde_json::from_slice(answer).ok()?;
+    let is_word =
+        |code: &&str| code.len() <= 60 && code.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    answer["error"]["code"].as_str().filter(is_word).map(str::to_owned)
 }
 
 fn splunk_code(answer: &[u8]) -> Option<u64> {

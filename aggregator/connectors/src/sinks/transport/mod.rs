@@ -122,6 +122,12 @@ impl Sender {
         self.transport().map(drop)
     }
 
+    /// The destination's host and port, for an error.
+    pub fn server(&mut self) -> String {
+        let target = self.check().ok().and(self.current.as_ref());
+        target.map_or_else(|| "the receiver".to_owned(), |(target, _)| target.server())
+    }
+
     pub fn send(&mut self, batch: &[Message]) -> Result<(), Failure> {
         self.transport()?;
         if let Some((_, failure)) = self.held.as_ref().filter(|(until, _)| Instant::now() < *until)
@@ -192,6 +198,19 @@ impl Target {
     /// The host without the brackets of an IPv6 address.
     fn host(&self) -> String {
         host_of(&self.url)
+    }
+
+    fn port(&self) -> Option<u16> {
+        self.url.port_or_known_default().or_else(|| match self.url.scheme() {
+            "smtp" => Some(25),
+            "smtps" => Some(465),
+            _ => None,
+        })
+    }
+
+    fn server(&self) -> String {
+        let host = self.url.host_str().unwrap_or_default();
+        self.port().map_or_else(|| host.to_owned(), |port| format!("{host}:{port}"))
     }
 
     /// The value of the only query parameter that a syslog or SMTP URL may have, beside `helo` and those of OAuth.

@@ -5,9 +5,13 @@ use crate::prelude::*;
 
 /// The form, if this node takes captures from the visitor.
 pub(in crate::pages) async fn card(page: &Page) -> Result<Html, Failure> {
-    let is_offered = page.may("POST", "/captures")
-        && page.optional(Link::api("/captures")).await?["accepted"].flag();
-    let form = page.upload_form(Link::console("/admin/captures"), html! {
+    if !page.may("POST", "/captures") {
+        return Ok(html! {});
+    }
+    let support = page.optional(Link::api("/captures")).await?;
+    let is_offered = support["accepted"].flag();
+    let form = page.upload_form(page.link("/admin/captures"), html! {
+        @if page.sites.items().len() > 1 { p { "Its devices appear at " (page.site_title(support["site"].text())) "." } }
         (Field::new("file", "Capture file").hint("pcap or pcapng, up to 50 MiB. It may hold patient data, so it is deleted once it is read.").required().input("file"))
         button.primary { "Upload capture" }
     });
@@ -16,7 +20,10 @@ pub(in crate::pages) async fn card(page: &Page) -> Result<Html, Failure> {
 
 pub(super) async fn import(page: Page, upload: Upload) -> Reply {
     let message =
-        match parts::import(&page, Link::api("/captures"), &upload).await?["status"].text() {
+        match parts::import(&page, Link::api("/captures").with("site", page.site()), &upload)
+            .await?["status"]
+            .text()
+        {
             "known" => "This capture was imported before.",
             "running" => "The capture is being read. Its devices appear as they are found.",
             _ => "Imported the capture.",

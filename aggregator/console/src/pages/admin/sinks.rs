@@ -178,7 +178,11 @@ pub(super) async fn add(page: Page, form: Form) -> Reply {
 
 pub(super) async fn test(page: Page, Path(name): Path<String>, _: Form) -> Reply {
     let sent = page.send("POST", Link::api("/sinks").join(name).join("test"), &Value::Null).await?;
-    page.done(page.back(), &format!("Test message sent from {}.", sent["node"].text()))
+    page.done(
+        page.back(),
+        format!("Test message sent from {}. {}", sent["node"].text(), sent["note"].text())
+            .trim_end(),
+    )
 }
 
 pub(super) async fn remove(page: Page, Path(name): Path<String>, _: Form) -> Reply {

@@ -24,7 +24,7 @@ pub(super) async fn show(page: Page) -> Reply {
         .empty("No equipment list yet", advice)
         .rows(lists.items(), |list| {
             html! {
-                td { @if list["name"].text().starts_with("site:") { "The site's list" } @else { (list["name"].text()) } }
+                td { @if list["name"].text().starts_with("site:") { "The site's list" } @else { (list["name"].text()) } @if list["incomplete"] == true { " " (ui::badge(Tone::High, "Incomplete")) small { "Its latest import has not finished. Upload the file again." } } }
                 td { (page.site_title(list["site"].or("All sites"))) }
                 td { (ui::ago(&page, &list["changed_at"])) }
                 td.num { (ui::number(list["entries"].number())) }

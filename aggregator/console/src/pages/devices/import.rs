@@ -5,7 +5,7 @@
 use axum::body::Bytes;
 use data_encoding::BASE64;
 
-use wardmesh_common::wording::{COLUMN_ADVICE, SHEET_ADVICE, SKIP_ADVICE};
+use wardmesh_common::wording::{COLUMN_ADVICE, REMOVALS_ADVICE, SHEET_ADVICE, SKIP_ADVICE};
 
 use crate::prelude::*;
 
@@ -102,6 +102,8 @@ pub(super) async fn submit(page: Page, Upload { form, file_name, bytes }: Upload
     let wants_import = form.get("step") == "import";
     let is_confirmed = wants_import && form.get("previewed") == link.to_string();
     let attempt = link.clone().with("dry_run", !is_confirmed);
+    let attempt =
+        attempt.with("allow_removals", if is_confirmed { form.get("allow_removals") } else { "" });
     let outcome = match page
         .send_bytes("POST", attempt, &[("content-type", "text/csv")], file.clone())
         .await
@@ -129,8 +131,11 @@ pub(super) async fn submit(page: Page, Upload { form, file_name, bytes }: Upload
         (meanings)
         (ui::hidden("file_name", name))
         (ui::hidden("content", BASE64.encode(&file)))
+        @if result.is_some_and(|result| result["needs_allow_removals"] == true) {
+            (Field::new("allow_removals", "Remove from the list what this file lacks").required().checkbox(false))
+        }
         div.row {
-            button { "Update preview" }
+            button formnovalidate { "Update preview" }
             @if accepted > 0 { button.primary name="step" value="import" { "Import " (ui::plural(accepted, "row")) } }
             a href=(page.link("/devices/import")) { "Choose another file" }
         }
@@ -145,6 +150,10 @@ fn without_flags(mut failure: Failure) -> Failure {
         .detail
         .replace(SKIP_ADVICE, &format!("by entering {SKIP}"))
         .replace(COLUMN_ADVICE, "enter its heading below")
+        .replace(
+            REMOVALS_ADVICE,
+            "Update the preview to confirm the removals, or to enter another list name.",
+        )
         .replace(SHEET_ADVICE, "under Worksheet");
     failure
 }

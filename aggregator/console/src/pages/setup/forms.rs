@@ -51,9 +51,9 @@ pub(super) fn of(page: &Page, step: &str, machine: &Value) -> Html {
                     (Field::new("address", "Scanner's address").required().text()) (parts::any_site(page)) button.primary { "Add scanner" }
                 } }))
             },
-            "mail" => @if page.may("POST", "/sinks") { (mail(page, is_serve)) },
+            "mail" => @if page.may("POST", "/sinks") { (mail(page, is_serve)) details { summary { "Use Microsoft 365" } (microsoft_mail(page, is_serve)) } },
             "people" => (link("/admin/people", "Invite people")),
-            "backups" => @if is_serve { (backup_faults(page)) (unless_flag(machine, "--backup-dir", backups(page, machine))) }
+            "backups" => @if is_serve { (backup_faults(page)) (backup_key(page, machine)) (unless_flag(machine, "--backup-dir", backups(page, machine))) }
                 @else { p { "Turn on the chart's backup job, or run " code { "wardmesh snapshot save FILE" } " daily." } },
             _ => (link("/admin/people", "See the recommended settings")),
         }
@@ -108,10 +108,56 @@ fn mail(page: &Page, is_serve: bool) -> Html {
     )
 }
 
+fn microsoft_mail(page: &Page, is_serve: bool) -> Html {
+    form(
+        page,
+        "microsoft-mail",
+        html! {
+            p.muted { "Register an application in Entra ID with the permission SMTP.SendAsApp, give it access to a mailbox, and turn on SMTP AUTH for that mailbox." }
+            div.fields {
+                (Field::new("tenant", "Directory (tenant) ID").required().text())
+                (Field::new("client", "Application (client) ID").required().text())
+                @if is_serve { (Field::new("client_secret", "Client secret").autocomplete("new-password").hint("Its value, not its ID. Kept in a file on this machine.").required().input("password")) }
+                @else { (Field::new("client_secret_file", "File with the client secret").hint("Its name in every node's secrets directory.").required().text()) }
+                (Field::new("mailbox", "Sending mailbox").placeholder("wardmesh@example.org").required().text())
+                (Field::new("recipients", "Recipients of findings").placeholder("security@example.org").required().text())
+            }
+            button.primary { "Connect Microsoft 365" }
+        },
+    )
+}
+
+/// Exchange Online's SMTP server, with the token server of a tenant.
+fn microsoft_url(tenant: &str, client: &str) -> Result<String, Failure> {
+    let is_id =
+        |text: &str| text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
+    if tenant.is_empty() || client.is_empty() || !is_id(tenant) || !is_id(client) {
+        return Err(Failure::invalid(
+            "Copy the tenant's and the client's ID from the application's overview in Entra ID.",
+        ));
+    }
+    let token_url = format!("https://login.microsoftonline.com/{tenant}/oauth2/v2.0/token");
+    Ok(format!(
+        "smtp://smtp.office365.com:587?oauth_token_url={token_url}&oauth_client_id={client}"
+    ))
+}
+
 fn backup_faults(page: &Page) -> Html {
     html! {
         @for fault in page.faults["faults"].items().iter().filter(|one| one["check"] == "backup") {
             p { strong { (ui::sentence(fault["message"].text())) ". " } (ui::advice(page, &ui::sentence(fault["remedy"].text()))) "." }
+        }
+    }
+}
+
+fn backup_key(page: &Page, machine: &Value) -> Html {
+    html! {
+        @if machine["backup_key_unsaved"].flag() {
+            (form(page, "backup-key", html! { button.primary { "Download the key" } }))
+            (form(page, "backup-key-saved", html! {
+                (Field::new("saved", "The key is saved on another machine, such as in a password manager").required().checkbox(false))
+                button { "Delete the key from this server" }
+            }))
         }
     }
 }
@@ -122,7 +168,7 @@ fn backups(page: &Page, machine: &Value) -> Html {
         "backups",
         html! {
             (Field::new("dir", "Folder").value(machine["backup_dir"].text()).hint("An absolute path on another disk or a share. The packaged service can write to /var/backups/wardmesh.").required().text())
-            (Field::new("recipient", "Encrypt to this age public key (optional)").value(machine["backup_recipients"][0].text()).placeholder("age1…").text())
+            (Field::new("recipient", "Encrypt to this age public key (optional)").value(machine["backup_recipients"][0].text()).placeholder("age1…").hint("Leave it empty, and Wardmesh makes a key for you to save.").text())
             button.primary { "Back up now and daily" }
         },
     )
@@ -133,17 +179,21 @@ pub(super) async fn change_machine(page: &Page, change: Value) -> Result<Value, 
 }
 
 /// Tests the notification, and only then saves it with its password.
-async fn connect_mail(page: &Page, form: &Form) -> Result<(), Failure> {
-    let mut sink = parts::filled(form, &["url", "from", "username", "secret_file", "ca"]);
+async fn connect_mail(
+    page: &Page,
+    form: &Form,
+    mut sink: Value,
+    [secret, to]: [&str; 2],
+) -> Result<(), Failure> {
     if let Some((_, password)) =
-        form.pairs().find(|(name, value)| *name == "password" && !value.is_empty())
+        form.pairs().find(|(name, value)| *name == secret && !value.is_empty())
     {
         sink["secret"] = password.into();
         sink["secret_file"] = MAIL_PASSWORD.into();
     }
     sink["name"] = MAIL.into();
     sink["type"] = "email".into();
-    sink["to"] = json!(parts::words(form.get("to")));
+    sink["to"] = json!(parts::words(form.get(to)));
     sink["topics"] = json!(["findings", "exposures", "assignments", "digest"]);
     sink["min_severity"] = "medium".into();
     sink["replace"] = true.into();
@@ -184,8 +234,18 @@ pub(super) async fn submit(page: Page, Path(step): Path<String>, form: Form) -> 
             "Scanner added."
         }
         "mail" => {
-            connect_mail(&page, &form).await?;
+            let mut sink = parts::filled(&form, &["url", "from", "username", "secret_file", "ca"]);
+            if let Some(host) = form.optional("url").filter(|url| !url.contains("://")) {
+                sink["url"] = format!("smtp://{host}").into();
+            }
+            connect_mail(&page, &form, sink, ["password", "to"]).await?;
             "The mail server accepted a test message."
+        }
+        "microsoft-mail" => {
+            let url = microsoft_url(form.get("tenant"), form.get("client"))?;
+            let sink = json!({ "url": url, "username": form.get("mailbox"), "secret_file": form.optional("client_secret_file") });
+            connect_mail(&page, &form, sink, ["client_secret", "recipients"]).await?;
+            "Microsoft 365 accepted a test message."
         }
         "backups" => {
             change_machine(&page, json!({ "change": "backups", "dir": form.get("dir"), "recipient": form.optional("recipient") })).await?;

@@ -177,6 +177,11 @@ pub(super) async fn submit(page: &Page, step: &str, form: &Form) -> Reply {
                 file.into_body(),
             ));
         }
+        "backup-key" => {
+            let key = page.call("POST", &Link::api("/setup/backup-key"), &[], Bytes::new()).await?;
+            return Ok(attachment("backup-key.txt", "application/octet-stream", key.into_body()));
+        }
+        "backup-key-saved" => json!({ "change": "backup_key_saved" }),
         "network" => {
             json!({ "change": "network", "host": (!is_removed).then(|| form.get("host")) })
         }

@@ -15,7 +15,7 @@ pub mod changes;
 pub(super) mod classified;
 pub(super) mod context;
 pub mod deviations;
-pub(super) mod disk_space;
+pub mod disk_space;
 mod duplicates;
 pub mod exceptions;
 pub mod expectations;

@@ -21,6 +21,7 @@ pub(super) mod eviction;
 pub mod evidence;
 pub(super) mod extension;
 pub mod facts;
+mod guests;
 pub mod history;
 pub mod homes;
 pub mod identity;

@@ -75,6 +75,11 @@ impl Network {
         self.zone.eq_ignore_ascii_case("clinical")
     }
 
+    /// Whether its zone is that of patients and visitors.
+    pub(crate) fn is_guest(&self) -> bool {
+        self.zone.eq_ignore_ascii_case("guest")
+    }
+
     /// Whether its zone gives its addresses to one host after another.
     pub(crate) fn is_pool(&self) -> bool {
         ["guest", "vpn"].iter().any(|pool| self.zone.eq_ignore_ascii_case(pool))
@@ -215,6 +220,9 @@ impl State {
                 call,
                 &Vec::from_iter(set.chain(change.remove.iter().map(|one| one.1))),
             );
+        }
+        if change.set.iter().any(Network::is_guest) {
+            self.forget_all_guests_names();
         }
         self.recheck_devices();
         Receipt::Accepted

@@ -27,6 +27,8 @@ pub(in crate::state) struct Plan {
     rows: BTreeMap<IpNet, Vec<SiteNetwork>>,
     /// The sites that list a network which all sites see.
     spanning: BTreeSet<(TenantId, SiteId)>,
+    /// The listed networks with the zone `guest`.
+    guests: BTreeSet<(TenantId, IpNet)>,
     pub(super) routes: Routes,
 }
 
@@ -48,6 +50,9 @@ impl Plan {
         if row.configured && Self::spans_sites(&row.network) {
             self.spanning.insert((row.tenant.clone(), row.network.site.clone()));
         }
+        if row.configured && row.network.is_guest() {
+            self.guests.insert((row.tenant.clone(), prefix));
+        }
         let rows = self.rows.entry(prefix).or_default();
         let at = rows.partition_point(|known| {
             (&known.tenant, &known.network.site) < (&row.tenant, &row.network.site)
@@ -66,6 +71,20 @@ impl Plan {
 
     pub(super) fn spanning_sites(&self, tenant: &TenantId) -> impl Iterator<Item = &SiteId> {
         self.spanning.iter().filter(move |(own, _)| own == tenant).map(|(_, site)| site)
+    }
+
+    pub(super) fn has_guests(&self) -> bool {
+        !self.guests.is_empty()
+    }
+
+    pub(super) fn guest_prefixes(&self, tenant: &TenantId) -> impl Iterator<Item = IpNet> {
+        self.guests.iter().filter(move |(own, _)| own == tenant).map(|(_, prefix)| *prefix)
+    }
+
+    /// A stored prefix, and those inside it.
+    pub(super) fn within(&self, prefix: IpNet) -> impl Iterator<Item = IpNet> {
+        let later = self.rows.range(prefix..).map(|(inner, _)| *inner);
+        later.take_while(move |inner| prefix.contains(inner))
     }
 
     /// Whether a network has an effect at other sites than its own.

@@ -1,18 +1,23 @@
 //! Applies a sensor's health events: counters, coverage, mirror faults and spool stalls.
 
+use std::time::Duration;
+
 use wardmesh_common::doctor::MIRRORED;
 use wardmesh_common::doctor::mirror::{Kind, MirrorFault};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::v1::{ArchivedCounter, ArchivedEvent};
 
 use super::run::BatchContext;
-use crate::state::detection::disk_space::DISK_FULL_SECONDS;
+use crate::state::detection::disk_space::{DISK_FULL_SECONDS, SpoolLoss};
 use crate::state::inventory::track::Place;
-use crate::state::sensing::periods::minute_of;
+use crate::state::sensing::periods::{QUIET_MAX, minute_of};
 use crate::state::{Entry, Feature, State};
 
 /// Begins the names of the counters of events that a spool refused or lost.
 const SPOOL_LOSS: &str = "dropped.spool.";
+
+/// The counter of the seconds from a full spool's first refusal to the report.
+const REFUSING_SECONDS: &str = "spool.refusing_seconds";
 
 /// A `Drops` fault, if the kernel dropped at least one packet in a thousand during capture.
 fn drops(dropped: u64, frames: u64) -> Option<MirrorFault> {
@@ -44,6 +49,8 @@ impl State {
         };
         let vlan = event.party().vlan;
         let frames = count("frames").unwrap_or(0);
+        // Without this counter, a longer loss still shows as a hole in the site's data.
+        let losing = count(REFUSING_SECONDS).map_or(QUIET_MAX, Duration::from_secs);
         if self.has(Feature::MirrorFaults) {
             let values = |key: &str| {
                 let named = run.words.named(event).filter(|(name, _)| *name == key);
@@ -72,7 +79,7 @@ impl State {
             // A VLAN's counters are already included in those of its interface.
             return;
         }
-        let mut waited = 0;
+        let (mut waited, mut loss) = (0, None);
         for counter in event.counters.iter() {
             let (name, value) =
                 (run.words.name(counter.key.to_native()), counter.value.to_native());
@@ -80,11 +87,17 @@ impl State {
             if name == DISK_FULL_SECONDS {
                 waited = value;
             } else if value > 0 && name.starts_with(SPOOL_LOSS) {
-                run.tally.losses.push(minute_of(at));
+                let loss =
+                    loss.get_or_insert(SpoolLoss { events: 0, from: at.minus(losing), until: at });
+                if name.ends_with("_events") {
+                    loss.events = loss.events.saturating_add(value);
+                }
             }
         }
-        if waited > 0 {
-            self.spool_ran_short(entry, place, waited);
+        run.tally.losses.extend(loss.map(|loss| (loss.from, loss.until)));
+        let loss = loss.filter(|_| self.has(Feature::SpoolsAccounted));
+        if waited > 0 || loss.is_some() {
+            self.spool_ran_short(entry, place, waited, loss);
         }
     }
 }

@@ -67,12 +67,13 @@ impl State {
         effects: &mut Effects,
     ) -> Result<(), BatchReceipt> {
         let rejected = BatchReceipt::Rejected;
+        let is_revoked = self.sensor(submission.sensor).is_some_and(|one| one.revoked_at.is_some());
+        if is_revoked && !self.takes_spooled(submission) {
+            return Err(rejected(Reason::Revoked));
+        }
         let Some(sensor) = self.tables.sensors.get(&submission.sensor) else {
             return Err(rejected(Reason::NotEnrolled));
         };
-        if let Some(reason) = sensor.inadmissible() {
-            return Err(rejected(reason));
-        }
         let frame = Frame::open(&submission.frame).map_err(|error| rejected(reason(error)))?;
         if frame.header.schema != Schema::Batch {
             return Err(rejected(Reason::OutOfTurn));
@@ -90,6 +91,7 @@ impl State {
             // A sensor's first batch may end its site's outage.
             self.judge_site(entry, &tenant, &site);
         }
+        self.forget_guests_names(&tenant, &tally.devices);
         let refaceted = tally.refaceted.drain(..);
         effects.refaceted.extend(refaceted.map(|device| (tenant.clone(), device)));
         let place = (tenant, site);

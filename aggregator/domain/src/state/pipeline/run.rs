@@ -47,7 +47,7 @@ pub(super) struct Tally {
     /// The minutes of its health events that count traffic between other hosts.
     pub(super) sighted: Vec<Timestamp>,
     /// The minutes of those that count events which the spool lost.
-    pub(super) losses: Vec<Timestamp>,
+    pub(super) losses: Vec<(Timestamp, Timestamp)>,
     pub(super) devices: Vec<DeviceId>,
     /// Devices to reindex and reclassify. May contain duplicates.
     pub(super) refaceted: Vec<DeviceId>,

@@ -146,10 +146,15 @@ impl Sensor {
     /// The key is not checked for a sensor whose certificates are issued externally.
     #[must_use]
     pub fn refusal(&self, key: Option<Fingerprint>) -> Option<(Reason, String)> {
-        let id = self.id;
-        if self.revoked_at.is_some() {
-            return Some((Reason::Revoked, format!("sensor {id} was revoked")));
+        match self.revoked_at {
+            Some(_) => Some((Reason::Revoked, format!("sensor {} was revoked", self.id))),
+            None => self.key_refusal(key),
         }
+    }
+
+    /// The same apart from a revocation.
+    pub(super) fn key_refusal(&self, key: Option<Fingerprint>) -> Option<(Reason, String)> {
+        let id = self.id;
         let is_own =
             |own: Certification| key == Some(own.key) || key == own.previous && key.is_some();
         if !self.certification.is_none_or(is_own) {

@@ -19,6 +19,7 @@
 //! Epoch, lane and the other internal terms are defined in `ARCHITECTURE.md`, "Terms".
 
 pub mod dedup;
+pub(in crate::state) mod draining;
 pub mod enrolment;
 pub(super) mod mirrors;
 pub mod periods;

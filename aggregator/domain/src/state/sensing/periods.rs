@@ -13,7 +13,7 @@ use crate::state::storage::table::Entity;
 use crate::state::{Feature, State};
 
 /// A site may be quiet for this long without a hole. A sensor counts as blind after the same time.
-const QUIET_MAX: Duration = Duration::from_mins(15);
+pub(in crate::state) const QUIET_MAX: Duration = Duration::from_mins(15);
 
 const MINUTE: Duration = Duration::from_mins(1);
 
@@ -88,14 +88,13 @@ fn include(periods: &mut Periods, (mut from, mut until): (Timestamp, Timestamp))
 }
 
 impl SitePeriods {
-    fn add(&mut self, minutes: &[Timestamp], losses: &[Timestamp]) {
+    fn add(&mut self, minutes: &[Timestamp], losses: &[(Timestamp, Timestamp)]) {
         for minute in minutes {
             include(&mut self.with_data, (*minute, minute.plus(MINUTE)));
         }
         self.with_data.drain(..self.with_data.len().saturating_sub(KEPT_MAX));
-        // A spool reports its loss once it has room again. A longer loss also leaves a hole.
-        for minute in losses {
-            include(&mut self.with_losses, (minute.minus(QUIET_MAX), minute.plus(MINUTE)));
+        for (from, until) in losses {
+            include(&mut self.with_losses, (minute_of(*from), minute_of(*until).plus(MINUTE)));
         }
         while self.with_losses.len() > KEPT_MAX {
             self.with_losses[0].0 = self.with_losses.remove(0).0;
@@ -137,12 +136,12 @@ impl State {
         SitePeriods { site, with_data, with_losses: Periods::new() }
     }
 
-    /// Adds a batch's minutes with data and with reports of lost events. Call it before the sensor counts the batch.
+    /// Adds a batch's minutes with data, and the periods in which it reports lost events. Call it before the sensor counts the batch.
     pub(in crate::state) fn note_periods(
         &mut self,
         site: (TenantId, SiteId),
         minutes: &[Timestamp],
-        losses: &[Timestamp],
+        losses: &[(Timestamp, Timestamp)],
     ) {
         if !self.has(Feature::DataPeriods) {
             return;
@@ -201,7 +200,7 @@ mod tests {
             let heard = Vec::from_iter((0..dice.roll(60)).map(|_| minute(dice.roll(600))));
             let lost = minute(dice.roll(600));
             heard.iter().for_each(|one| row.add(&[*one], &[]));
-            row.add(&[], &[lost]);
+            row.add(&[], &[(lost.minus(QUIET_MAX), lost)]);
             let gaps = row.gaps(Some(minute(0)), minute(600), minute(700));
             let gap_at = |at| gaps.iter().filter(move |gap| gap.from <= Some(at) && at < gap.until);
             assert!(gaps.len() <= GAPS_MAX && gap_at(lost).next().is_some(), "seed {seed}");

@@ -192,6 +192,7 @@ impl State {
 
     pub(in crate::state) fn revoke(&mut self, entry: &mut Entry, id: SensorId) -> Receipt {
         let at = self.core.at;
+        self.end_draining(id);
         let Some(sensor) = self.tables.sensors.get_mut(&id) else {
             return refused(format!("sensor {id} is not enrolled"));
         };
@@ -206,10 +207,11 @@ impl State {
 
     pub(in crate::state) fn open_epoch(&mut self, open: &OpenEpoch) -> Receipt {
         let (id, at) = (open.sensor, self.core.at);
+        let is_draining = self.drains_until(id).is_some();
         let Some(sensor) = self.tables.sensors.get_mut(&id) else {
             return refused(format!("sensor {id} is not enrolled: enrol it first"));
         };
-        if sensor.revoked_at.is_some() {
+        if sensor.revoked_at.is_some() && !is_draining {
             return refused(format!("sensor {id} was revoked"));
         }
         if sensor.tenant != open.tenant {

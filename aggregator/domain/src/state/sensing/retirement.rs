@@ -1,4 +1,4 @@
-//! End dates and retirement of sites. A retired site keeps its history and admits no sensor.
+//! End dates and retirement of sites. A retired site keeps its history and admits no new events.
 
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
@@ -121,6 +121,7 @@ impl State {
             .filter(|sensor| sensor.site == *site && sensor.revoked_at.is_none());
         for id in sensors.map(|sensor| sensor.id).collect::<Vec<_>>() {
             self.revoke(entry, id);
+            self.begin_draining(id);
         }
         self.review_retired_sites(Some(tenant), effects);
         Receipt::Accepted

@@ -32,7 +32,12 @@ record!(SensorKeys { lineage, keys });
 impl State {
     /// An id shared by a cluster and by every cluster restored from its backups.
     fn lineage(&self) -> u64 {
-        digest::keyed(self.hash_key(), b"lineage")
+        self.lineage_hash(b"lineage")
+    }
+
+    /// A hash that only a cluster and its backups can compute.
+    pub(crate) fn lineage_hash(&self, bytes: &[u8]) -> u64 {
+        digest::keyed(self.hash_key(), bytes)
     }
 
     /// Encodes the identities and key fingerprints of the sensors that are neither revoked nor

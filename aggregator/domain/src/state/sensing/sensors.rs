@@ -8,7 +8,6 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_common::tls::authority::LIFE;
 use wardmesh_common::tls::key::Fingerprint;
 use wardmesh_common::wire::Lane;
-use wardmesh_common::wire::message::Reason;
 
 use crate::correlate::EventRef;
 pub use crate::correlate::{ClockFault, Clones, Contest, Fork, Outage};
@@ -196,13 +195,6 @@ impl Entity for Sensor {
 }
 
 impl Sensor {
-    /// The reason for `apply` to reject all of the sensor's batches: revocation. Keys and
-    /// quarantine are checked per connection, by [`Self::refusal`].
-    #[must_use]
-    pub(crate) fn inadmissible(&self) -> Option<Reason> {
-        self.revoked_at.map(|_| Reason::Revoked)
-    }
-
     /// The sum of the health counters that begin with `dropped.`. Excludes byte counts, and the
     /// sightings of internet hosts that the sensor skips deliberately.
     #[must_use]

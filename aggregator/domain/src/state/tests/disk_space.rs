@@ -47,8 +47,6 @@ fn a_sensor_that_waited_for_room_has_a_finding() {
         counters: vec![Counter { key: key.into(), value: 7 }],
         ..sighting("00:03:b1:00:00:01", 0)
     };
-    fleet.hear(&mut feed, &[health("dropped.spool.refused_events")]);
-    assert!(fleet.findings().is_empty());
     for times in 1..=2 {
         fleet.hear(&mut feed, &[health("spool.disk_full_seconds")]);
         let findings = fleet.findings();
@@ -58,4 +56,27 @@ fn a_sensor_that_waited_for_room_has_a_finding() {
         assert_eq!(findings[0].evidence.len(), 1);
         assert_eq!(findings[0].detail["waited_seconds"], "7");
     }
+}
+
+#[test]
+fn events_that_a_spool_refused_are_one_finding_with_their_period() {
+    let mut fleet = Fleet::at(&["east"]);
+    let mut feed = fleet.feed(1);
+    let counter = |key: &'static str, value| Counter { key: key.into(), value };
+    let health = wardmesh_common::event::Event {
+        kind: EventKind::Health,
+        device: Default::default(),
+        counters: vec![
+            counter("dropped.spool.refused_events", 21_638),
+            counter("spool.refusing_seconds", 600),
+        ],
+        ..sighting("00:03:b1:00:00:01", 0)
+    };
+    fleet.hear(&mut feed, &[health]);
+    let findings = fleet.findings();
+    assert_eq!((findings.len(), findings[0].severity), (1, Severity::High));
+    assert!(findings[0].title.contains("lost 21638 events from "), "{}", findings[0].title);
+    let sensor = fleet.state.sensor(findings[0].cause.subject.parse().unwrap()).unwrap();
+    let loss = fleet.state.spool_loss(sensor).unwrap();
+    assert_eq!((loss.events, loss.until.since(loss.from).as_secs()), (21_638, 600));
 }

@@ -181,3 +181,22 @@ fn broadcasts_alone_are_no_sight_from_version_6() {
         assert_eq!(told.iter().any(|one| one.contains("blind open")), is_blind, "{told:?}");
     }
 }
+
+#[test]
+fn a_retired_sites_sensor_delivers_its_spool_and_nothing_later() {
+    use wardmesh_common::wire::message::Reason;
+
+    use crate::state::receipt::BatchReceipt;
+
+    let mut fleet = Fleet::at(&["main"]);
+    let mut feed = fleet.feed(1);
+    feed.sealed_at = fleet.now;
+    let spooled = feed.batch(&[sighting("00:03:b1:00:00:01", 0)]);
+    fleet.decide(Intent::RetireSite(site("main")));
+    assert_eq!(fleet.state.connection_refusal(sensor(1), None), None);
+    assert_eq!(fleet.submit(&feed, spooled), BatchReceipt::Applied);
+    feed.sealed_at = fleet.now.plus(std::time::Duration::from_secs(1));
+    let later = feed.batch(&[sighting("00:03:b1:00:00:02", 0)]);
+    assert_eq!(fleet.submit(&feed, later), BatchReceipt::Rejected(Reason::Revoked));
+    assert!(fleet.state.connection_refusal(sensor(1), None).is_some());
+}

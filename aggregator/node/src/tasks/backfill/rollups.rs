@@ -11,11 +11,11 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use wardmesh_common::id::NodeId;
 use wardmesh_domain::state::pipeline::flows::Replay;
-use wardmesh_raft::consensus::Consensus;
-use wardmesh_raft::rpc::{HISTORY_BYTES_MAX, HistoryName};
+use wardmesh_raft::consensus::{Consensus, HistoryError};
+use wardmesh_raft::rpc::HistoryName;
 use wardmesh_store::rollups::{Manifest, Retention, Rollups};
 
-use super::{BYTES_PER_SECOND_MAX, blocking, open};
+use super::{BYTES_PER_SECOND_MAX, blocking, open, read_whole};
 use crate::replica::{ROLLUP_FILES, Replica};
 
 const PERIOD: Duration = Duration::from_millis(500);
@@ -24,7 +24,7 @@ const PERIOD: Duration = Duration::from_millis(500);
 const RETRY: Duration = Duration::from_secs(10);
 
 /// The longest pause between requests to peers. The pause doubles while rollups are still missing.
-const ASK_PERIOD_MAX: Duration = Duration::from_mins(10);
+const ASK_PERIOD_MAX: Duration = Duration::from_mins(1);
 
 #[derive(Clone)]
 pub(crate) struct RollupKeeper {
@@ -88,8 +88,11 @@ impl RollupKeeper {
         let (status, from) = (self.consensus.status(), self.replica.store().history_from());
         let mut is_settled = true;
         for peer in status.members.into_keys().filter(|id| *id != status.node_id) {
-            // Skip a peer without a readable manifest, such as a node of an earlier release.
-            let Ok(manifest) = self.manifest(peer).await else { continue };
+            let name = HistoryName { first: ROLLUP_FILES, through: Rollups::MANIFEST };
+            let answer = read_whole(&self.consensus, peer, name, Manifest::BYTES_MAX).await;
+            // A peer that does not answer may have more. One of an earlier release answers, but has no manifest.
+            is_settled &= !matches!(answer, Err(HistoryError::Call(_)));
+            let Ok(Ok(manifest)) = answer.map(|bytes| Manifest::decode(&bytes)) else { continue };
             if self.rollups.gains_from(&manifest, from) {
                 match self.copy(peer, manifest).await {
                     Ok(true) => return tracing::info!(peer, "copied the traffic rollups"),
@@ -110,17 +113,6 @@ impl RollupKeeper {
     async fn read(&self, peer: NodeId, id: u64, offset: u64) -> io::Result<Bytes> {
         let name = HistoryName { first: ROLLUP_FILES, through: id };
         self.consensus.history_bytes(peer, name, offset).await.map_err(io::Error::other)
-    }
-
-    async fn manifest(&self, peer: NodeId) -> io::Result<Manifest> {
-        let mut bytes = Vec::new();
-        loop {
-            let part = self.read(peer, Rollups::MANIFEST, bytes.len() as u64).await?;
-            bytes.extend_from_slice(&part);
-            if part.len() < HISTORY_BYTES_MAX || bytes.len() > Manifest::BYTES_MAX {
-                return Manifest::decode(&bytes);
-            }
-        }
     }
 
     /// Downloads and adopts a peer's segments, resuming partial downloads. The newest files come

@@ -50,8 +50,11 @@ pub(super) fn update(run: &mut Run<'_>) -> Result<(), Failure> {
     Ok(())
 }
 
+/// Raise it when the reader of advisories is corrected. Updates then import every document again.
+const READER_REVISION: u8 = 1;
+
 fn content(bytes: impl AsRef<[u8]>) -> String {
-    format!("{:.8}", fingerprint(bytes))
+    format!("{:.8}", fingerprint(format!("{READER_REVISION} {}", fingerprint(bytes))))
 }
 
 fn from_archive(run: &mut Run<'_>, cursor: &mut Cursor) -> Result<(), Failure> {
