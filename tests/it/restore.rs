@@ -7,7 +7,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use crate::harness::ledger::{Ledger, Place};
-use crate::harness::{NODES, PROGRAM, World, judge, large_scenario, scenario};
+use crate::harness::{NODES, PROGRAM, World, judge, large_scenario, scenario, wait_until};
 use crate::membership::go_on;
 
 /// Runs `wardmesh`, which must go well, and reads what it prints.
@@ -106,4 +106,79 @@ fn what_one_node_has_is_enough_where_the_others_are_lost() {
     let acked = Ledger::read(&sites[0].files.ledger).acked.len();
     let path = format!("/api/v1/sensors/{}", sites[0].files.sensor);
     assert_eq!(world.get(0, &path, &[])["batches"], acked);
+}
+
+#[test]
+#[ignore = "takes minutes; .ci/full runs it"]
+fn the_audit_log_beyond_the_state_is_listed_restored_and_fetched_by_a_new_node() {
+    let mut world = World::found();
+    let leader = &world.mesh.nodes()[world.leader()];
+    std::thread::scope(|scope| {
+        for writer in 0..64 {
+            scope.spawn(move || {
+                let client = leader.client();
+                for title in 0..1_200 {
+                    let site = serde_json::json!({"site": format!("s{writer}"), "title": title.to_string()});
+                    wait_until("a change", || client.post("/api/v1/sites", &site).is_ok());
+                }
+            });
+        }
+    });
+    let servers = Vec::from_iter(
+        world.mesh.nodes().iter().map(|node| format!("http://{}", node.http_address)),
+    );
+    let chain = wardmesh(&["audit", "verify", "--server", &servers[1]]);
+    assert!(chain["first"] == 1 && chain["entries"].as_u64() >= Some(76_800), "{chain}");
+    let file = world.folder().join("backup.snapshot");
+    let file = file.to_str().unwrap();
+    wardmesh(&["snapshot", "save", file, "--server", &servers[2]]);
+    assert_eq!(wardmesh(&["snapshot", "verify", file])["whole_audit_log"], true);
+
+    (0..NODES).for_each(|node| world.kill(node));
+    (0..NODES).for_each(|node| world.mesh.wipe_node(node).unwrap());
+    restore(&mut world, file);
+    world.start(1);
+    let second = &world.mesh.nodes()[1].raft_address;
+    wardmesh(&["cluster", "add", second, "--timeout", "120", "--server", &servers[0]]);
+    wait_until("the new node has the oldest file", || {
+        world.data(1, "store/audit/00000000000000000000.audit").exists()
+    });
+    for server in &servers[..2] {
+        let hash = chain["hash"].as_str().unwrap();
+        assert_eq!(
+            wardmesh(&["audit", "verify", "--contains", hash, "--server", server])["first"],
+            1
+        );
+    }
+}
+
+#[test]
+fn a_node_with_only_the_required_keys_trusts_loopback_until_it_has_a_token() {
+    let mut world = World::found_small();
+    world.kill(0);
+    let config = &world.mesh.nodes()[0].config;
+    let text = std::fs::read_to_string(config).unwrap().replace("trust_loopback = true\n", "");
+    std::fs::write(config, text).unwrap();
+    let server = format!("http://{}", world.mesh.nodes()[0].http_address);
+    let run = |line: &str| {
+        let output =
+            Command::new(PROGRAM).args(line.split(' ')).args(["--server", &server]).output();
+        output.unwrap().status.code()
+    };
+    let grant = "credentials create --name intruder --role admin";
+    for is_new in [false, true] {
+        if is_new {
+            (0..NODES).for_each(|node| world.kill(node));
+            world.mesh.wipe_node(0).unwrap();
+        }
+        world.mesh.start_node(0).unwrap();
+        if is_new {
+            wait_until("the first token", || run("cluster init --expect 1") == Some(0));
+        }
+        wait_until("the refusal", || {
+            let code = run(grant);
+            assert_ne!(code, Some(0));
+            code == Some(4)
+        });
+    }
 }

@@ -103,7 +103,7 @@ class Replay:
     def __init__(self, site: str, traffic: str, speed: str) -> None:
         run(f"{WARDMESH} simulate -o site.pcap --site a --seed 1 {traffic}")
         self.before = self.stored()
-        self.process = spawn("sensor", f"{site} {WARDMESH} sensor replay site.pcap --speed {speed} -c sensor.toml")
+        self.process = spawn("sensor", f"{site} {WARDMESH} sensor replay site.pcap --again --speed {speed} -c sensor.toml")
 
     @staticmethod
     def stored() -> int:

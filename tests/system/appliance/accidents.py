@@ -169,8 +169,10 @@ def fill_disk(clinic: Clinic, variant: Variant) -> Causes:
 
 @contextmanager
 def restoring(clinic: Clinic) -> Iterator[None]:
-    """Restore a backup after a loss. A later write is gone, and an earlier session has ended."""
+    """Restore a backup after a loss. A later write is gone, the traffic history is back, and sessions have ended."""
     person = clinic.people[-1]
+    scans = "flows list --since=-3650d --limit 1"
+    assert clinic.server.ask(scans), "the staged scans left no traffic"
     backup = clinic.server.current_backup()
     assert person.inventory().status == 200, "the session ended before the restore"
     later = clinic.write()
@@ -179,6 +181,7 @@ def restoring(clinic: Clinic) -> Iterator[None]:
     clinic.server.await_api()
     assert clinic.server.devices()[later]["name"] != clinic.ledger[later], "a write outlived the restore"
     clinic.ledger[later] = None
+    assert clinic.server.ask(scans), "the restore lost the traffic history"
     page = person.inventory()
     assert page.status in (303, 401), f"a session from before the restore was not sent to sign in: {page}"
 

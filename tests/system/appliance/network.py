@@ -3,6 +3,7 @@
 import itertools
 import socket
 import struct
+import time
 from collections.abc import Iterable
 
 from appliance.machine import Machine, run
@@ -46,6 +47,20 @@ def set_address(machine: Machine, address: str) -> None:
 def resolve(machine: Machine, names: Iterable[str], address: str) -> None:
     """Stand in for DNS."""
     machine.path("/etc/hosts").write_text(f"127.0.0.1 localhost\n{address} {' '.join(names)}\n")
+
+
+def export_flows(collector: tuple[str, int], count: int, now: float) -> None:
+    """Send so many different connections of 200 clients as NetFlow version 5."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as router:
+        for first in range(0, count, 30):
+            records = (
+                (0x0A28_0100 + flow % 200, 0x0A28_0201 + flow // 40_000, 5, 500 + flow * 7919 % 50_000)
+                + (1_000, 2_000, 20_000 + flow % 40_000, 443, 0x1B, 6)
+                for flow in range(first, first + 30)
+            )
+            header = struct.pack("!HHII4xI4x", 5, 30, 60_000, int(now), first)
+            router.sendto(header + b"".join(struct.pack("!II8xIIIIHHxBB9x", *one) for one in records), collector)
+            time.sleep(0.004)
 
 
 class Device:

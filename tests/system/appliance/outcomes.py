@@ -8,7 +8,7 @@ from appliance.accidents import HOLD_SECONDS, Causes, Variant
 from appliance.clinic import Clinic
 from appliance.clock import MINUTE
 from appliance.mail import Mailbox
-from appliance.network import Device
+from appliance.network import DESK, LAN, Device, export_flows
 from appliance.server import BACKUPS, DATA
 
 # docs/administer/mirror.md
@@ -44,6 +44,32 @@ def lose_mirror(clinic: Clinic, _: Variant) -> Causes:
         Device(clinic.remote_mirror).speak()
         time.sleep(20)
     yield "not capturing"
+
+
+def stall_reader(clinic: Clinic, _: Variant) -> Causes:
+    """The remote sensor's reader stops without exiting."""
+    sensor = clinic.remote.shell("systemctl show --value --property MainPID wardmesh-sensor")
+    clinic.remote.shell(f"pkill -STOP --parent {sensor}")
+    yield from ()
+
+
+def fill_spool(clinic: Clinic, _: Variant) -> Causes:
+    """While the server is down, a router exports more flows than the remote sensor's smallest spool holds."""
+    config = clinic.remote.path("/etc/wardmesh-sensor/sensor.toml")
+    before = config.read_text()
+    source = f'[[source]]\ntype = "netflow"\nlisten = "0.0.0.0:2055"\nexporters = ["{DESK}/32"]\n'
+    config.write_text(f"{before}[spool]\nbudget_bytes = {2 << 20}\n{source}")
+    clinic.remote.shell("systemctl restart wardmesh-sensor")
+    clinic.server.stop()
+    export_flows((f"{LAN}.2", 2055), 150_000, clinic.true_clock.now())
+    # The sensor waits ten seconds for each flow's other direction.
+    time.sleep(15)
+    clinic.server.start()
+    yield r"spool.*lost \d+ events from"
+    for finding in clinic.server.ask("list findings --filter rule:sensor-disk-full"):
+        clinic.server.ask(f"findings resolve {finding['id']}")
+    config.write_text(before)
+    clinic.remote.shell("systemctl restart wardmesh-sensor")
 
 
 def close_mailbox(clinic: Clinic, _: Variant) -> Causes:

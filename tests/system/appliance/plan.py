@@ -29,6 +29,8 @@ ACCIDENTS: dict[str, Play] = {
     "lost-machine": accidents.lose_machine,
     "hang-up": outcomes.hang_up,
     "one-way-mirror": outcomes.mirror_one_way,
+    "stalled-reader": outcomes.stall_reader,
+    "full-spool": outcomes.fill_spool,
     "closed-mailbox": outcomes.close_mailbox,
     "failing-feeds": outcomes.fail_feeds,
     "unmounted-disk": outcomes.unmount_disk,
@@ -74,6 +76,7 @@ def deck(chance: random.Random) -> list[str]:
     chance.shuffle(sizes)
     names = ["kill-serve", "kill-sensor", "hang", "stop", "restore", "lost-machine", "full-disk"]
     names += ["hang-up", "one-way-mirror", "closed-mailbox", "failing-feeds", "unmounted-disk"]
+    names += ["stalled-reader", "full-spool"]
     names += [f"clock:{sign}{sizes.pop()}{timing}" for sign in "+-" for timing in timings]
     # The remote sensor's certificate expires in both outages, and can be renewed only after the first.
     names += [f"outage:{chance.randint(31, 89)}d", f"outage:{chance.randint(366, 426)}d"]

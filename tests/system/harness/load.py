@@ -42,7 +42,8 @@ class Sensor:
     def replay(self, capture: Path, speed: str) -> subprocess.Popen[bytes]:
         command = (self.program, "replay", capture, "--speed", speed, "--config", self.config, "--ledger", self.ledger)
         with self.log.open("a") as log:
-            self.process = subprocess.Popen(command, env=ENVIRONMENT, stdout=log, stderr=log)
+            again = ENVIRONMENT | {"WARDMESH_REPLAY_AGAIN": "true"}
+            self.process = subprocess.Popen(command, env=again, stdout=log, stderr=log)
         return self.process
 
     def drain(self) -> None:

@@ -132,6 +132,26 @@ def fail(reader, machines):
     until("all are heard", lambda: all(member["lag"] is not None for member in reader.wm("cluster", "members")))
 
 
+def upgrade_with_a_pod_down(reader):
+    """Pod 0 cannot start. The upgrade restarts no other, and goes through once that pod is back."""
+    kubectl = reader.kubernetes.kubectl
+    host = kubectl("-n", "wardmesh", "get", "pod", "wardmesh-0", "-o", "jsonpath={.spec.nodeName}")
+    kubectl("cordon", host)
+    kubectl("-n", "wardmesh", "delete", "pod", "wardmesh-0")
+    until("two nodes are ready", lambda: reader.kubernetes.asks(
+        "-n", "wardmesh", "get", "statefulset", "wardmesh", "-o", "jsonpath={.status.readyReplicas}") == "2")
+    upgrade = ("helm upgrade wardmesh deploy/helm/wardmesh-aggregator -n wardmesh --reset-then-reuse-values --wait "
+               "--set podAnnotations.reason=trial")
+    before = reader.revision()
+    reader.run("the refused upgrade", f"{upgrade} 2>&1 | grep repairRevision")
+    if reader.revision() != before:
+        raise SystemExit("an upgrade began while pod 0 was down")
+    reader.wm("sites", "add", "written-with-two", node="wardmesh-1")
+    kubectl("uncordon", host)
+    reader.rollout()
+    reader.run("the upgrade", upgrade)
+
+
 def change(reader, machines):
     """Five nodes and three again; the next version and back; another volume, and larger ones."""
     reader.follow("Grow and shrink", 0)
@@ -170,8 +190,7 @@ def count(reader, mirror):
 def restore(reader):
     """A backup is made, all volumes are lost, and the sensor goes on with what was restored."""
     kubernetes, known = reader.kubernetes, len(reader.wm("list", "devices"))
-    reader.run("backup", "helm upgrade wardmesh deploy/helm/wardmesh-aggregator -n wardmesh --reset-then-reuse-values "
-               "--set backup.enabled=true --wait && kubectl -n wardmesh create job now --from=cronjob/wardmesh-backup-monday "
+    reader.run("backup", "kubectl -n wardmesh create job now --from=cronjob/wardmesh-backup-monday "
                "&& kubectl -n wardmesh wait --for=condition=complete job/now --timeout=120s")
     reader.follow("Restore", 0)
     kubernetes.kubectl("apply", "-f", "-", input=guide.blocks("Restore", "yaml")[0])
@@ -213,6 +232,7 @@ def main(packages, folder):
     mirror = install(reader, kubernetes.machines["ward-7"], folder)
     scrape(reader)
     fail(reader, kubernetes.machines)
+    upgrade_with_a_pod_down(reader)
     change(reader, kubernetes.machines)
     count(reader, mirror)
     restore(reader)
