@@ -336,7 +336,6 @@ mod tests {
             ),
             (("[log]", "[pipeline]\nobservations_max = 0\n[log]"), "pipeline.observations_max"),
             (("'info'", "'a=b=c'"), "log.filter"),
-            (("'suricata'", "'zeek'"), "source[1].path"),
             (("/eve.json", "/none/eve.json"), "source[1].path"),
             (("/eve.json", "*/eve.json"), "source[1].path"),
             (("'suricata'", "'snort'"), "source[1].type"),

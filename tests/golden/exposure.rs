@@ -63,7 +63,7 @@ impl Hospital {
     }
 
     fn list_equipment(&self, csv: impl Into<Vec<u8>>) {
-        self.call("POST", "devices/import", csv.into());
+        self.call("POST", "devices/import?allow_removals=true", csv.into());
     }
 
     fn with_aerolo(self) -> Self {

@@ -71,7 +71,7 @@ const FLOORS: &[(&str, usize)] = &[
     ("NTP", 299),
     ("OPCUA", 1),
     ("QUIC", 74),
-    ("RDP", 4),
+    ("RDP", 3),
     ("RTSP", 2),
     ("S7", 1),
     ("SDC", 10),

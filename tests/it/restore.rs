@@ -165,7 +165,7 @@ fn a_node_with_only_the_required_keys_trusts_loopback_until_it_has_a_token() {
             Command::new(PROGRAM).args(line.split(' ')).args(["--server", &server]).output();
         output.unwrap().status.code()
     };
-    let grant = "credentials create --name intruder --role admin";
+    let grant = "credentials create --for intruder --role admin";
     for is_new in [false, true] {
         if is_new {
             (0..NODES).for_each(|node| world.kill(node));

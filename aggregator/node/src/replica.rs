@@ -7,6 +7,7 @@
 
 use std::io::{self, Read, Write};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
@@ -143,6 +144,8 @@ pub struct Replica<R = Store> {
     pins: Pins,
     metrics: Option<Arc<Metrics>>,
     store: Arc<R>,
+    /// The number of audit entries when their files were last brought up to date.
+    audit_entries: AtomicU64,
 }
 
 impl<R> Replica<R> {
@@ -157,6 +160,7 @@ impl<R> Replica<R> {
             pins: Pins::default(),
             metrics: None,
             store,
+            audit_entries: AtomicU64::new(0),
         }
     }
 
@@ -211,6 +215,18 @@ impl<R> Replica<R> {
 }
 
 impl<R: Rows> Replica<R> {
+    /// Lets the audit files follow the state, once for each new audit entry.
+    fn keep_audit(&self) {
+        let Some(audit) = self.store.audit() else { return };
+        let state = self.state();
+        let entries = state.retained_audit_entries().end;
+        if self.audit_entries.swap(entries, Ordering::Relaxed) != entries
+            && let Err(cause) = audit.keep(&state)
+        {
+            tracing::warn!(%cause, "an audit file cannot be written; retrying at the next entry");
+        }
+    }
+
     /// Runs `apply`, and adds the entry's flows to the rollups if this node keeps any.
     fn recording<T>(&self, state: &mut State, apply: impl FnOnce(&mut State) -> T) -> T {
         match self.store.rollups() {
@@ -228,9 +244,7 @@ impl<R: Rows> Machine for Replica<R> {
             self.store.commit(index, Vec::new());
             return Receipt::Done;
         };
-        if let Some(Err(cause)) = self.store.audit().map(|audit| audit.keep(&self.state())) {
-            tracing::warn!(%cause, "an audit file cannot be written; retrying at the next entry");
-        }
+        self.keep_audit();
         let mut state = self.write();
         let effects = self.recording(&mut state, |state| state.apply(index, command));
         self.device_journal.touch(&effects.refaceted);

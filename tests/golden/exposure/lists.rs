@@ -174,8 +174,11 @@ fn a_unit_keeps_its_decisions_and_tags_when_its_asset_tag_changes() {
 fn a_short_serial_number_of_another_product_is_another_unit() {
     let hospital = Hospital::new(None);
     import(&hospital, "", format!("{HEAD}A-1,1001,Zelora,M8,\nA-2,1002,Zelora,M8,\n"));
-    let answer =
-        import(&hospital, "", format!("{HEAD}B-1,1001,Zelora,E3,\nB-2,1002,Example,M8,\n"));
+    let answer = import(
+        &hospital,
+        "allow_removals=true",
+        format!("{HEAD}B-1,1001,Zelora,E3,\nB-2,1002,Example,M8,\n"),
+    );
     assert_eq!([&answer["added"], &answer["removed"]], [2, 2]);
 }
 

@@ -7,7 +7,7 @@ use wardmesh_domain::state::testkit::{Fleet, says};
 
 use super::fake::{Answer, Client, Fake, fake};
 
-const PACK: &str = "version = 2\n[[rule]]\nkeys = ['dhcp.hostname', 'rdp.requires']\nconfidence = 900\n\
+const PACK: &str = "version = 2\n[[rule]]\nkeys = ['dhcp.hostname', 'http.method']\nconfidence = 900\n\
     source = 'naming scheme'\ncases = [{ match = '^pump$', class = 'dialysis-machine', os = 'VxWorks 6', example = 'pump' }]";
 
 async fn send(client: &Client, method: &str, path: &str, body: &str) -> Answer {
@@ -33,9 +33,7 @@ async fn a_pack_is_previewed_imported_explained_and_removed() {
     let counts = ["examined", "changed", "complete"].map(|name| dry["preview"][name].clone());
     assert_eq!(counts, [json!(6), json!(5), json!(true)], "{dry}");
     assert_eq!(dry["preview"]["changes"][0]["after"], "dialysis-machine");
-    assert!(
-        dry["pack"]["warnings"][0].as_str().unwrap().contains("'rdp.requires' is not recorded")
-    );
+    assert!(dry["pack"]["warnings"][0].as_str().unwrap().contains("'http.method' is not recorded"));
     assert!(list(&client, "packs").await.is_empty());
     assert_eq!(send(&client, "PUT", "packs/own", PACK).await.status, 200);
     for (query, count) in

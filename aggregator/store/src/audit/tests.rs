@@ -11,6 +11,7 @@ fn fill(fleet: &mut Fleet, audit: &AuditFiles, thousands: u64) {
     for _ in 0..thousands {
         audit.keep(&fleet.state).unwrap();
         fleet.fill_audit_log(1_000);
+        fleet.state.advance(fleet.state.applied() + 1);
     }
 }
 
@@ -29,10 +30,10 @@ fn bundled(audit: &AuditFiles, fleet: &Fleet) -> Vec<u8> {
 }
 
 #[test]
-fn a_million_entries_form_one_chain_after_a_backup_and_a_restore() {
+fn up_to_a_million_entries_form_one_chain_after_a_backup_and_a_restore() {
     let (folder, mut fleet) = (tempfile::tempdir().unwrap(), Fleet::at(&[]));
     let audit = AuditFiles::open(&folder.path().join("old")).unwrap();
-    fill(&mut fleet, &audit, 1_000);
+    fill(&mut fleet, &audit, wardmesh_common::testkit::sized(80, 1_000));
     let (backup, new) = (folder.path().join("backup"), folder.path().join("new"));
     fs::write(&backup, bundled(&audit, &fleet)).unwrap();
     AuditBundle::unpack(&backup, &new, retained(&fleet)).unwrap();

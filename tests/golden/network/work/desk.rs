@@ -109,12 +109,13 @@ impl Desk {
                 self.tickets[at]["priority"] = fields["priority"].clone();
                 json!({})
             }
-            ("PATCH", ["incident", _], Some(at)) | ("POST", ["issue", _, "comment"], Some(at))
+            ("PATCH", ["incident", _], Some(at)) if body["urgency"].is_string() => {
+                self.tickets[at]["urgency"] = body["urgency"].clone();
+                json!({"result": {"urgency": body["urgency"]}})
+            }
+            ("PATCH", ["incident", _], Some(_)) | ("POST", ["issue", _, "comment"], Some(_))
                 if body["work_notes"].is_string() || is_rich(&body["body"]) =>
             {
-                if let Some(urgency) = body.get("urgency") {
-                    self.tickets[at]["urgency"] = urgency.clone();
-                }
                 self.comments.push(body.to_string());
                 json!({})
             }

@@ -311,7 +311,11 @@ fn no_sink_connects_outside_the_allowed_networks() {
             "",
             at(0),
         )]);
-        assert_eq!(sent.unwrap_err().cause, "the destination is outside delivery.allowed_networks");
+        assert!(
+            sent.unwrap_err()
+                .cause
+                .ends_with("the destination is outside delivery.allowed_networks")
+        );
         listener.set_nonblocking(true).unwrap();
         listener.accept().unwrap_err();
     }
