@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 use wardmesh_cli::local::Child;
 
-use crate::harness::{NODES, PROGRAM, Site, World, left_out, scenario, wait_until};
+use crate::harness::{PROGRAM, Site, World, left_out, scenario, wait_until};
 
 /// Packets to and from the server, by client, server and TCP port.
 fn totals(events: &[Value]) -> BTreeMap<String, [u64; 2]> {
@@ -122,7 +122,7 @@ fn events_that_a_full_spool_refused_are_a_fault_and_a_finding() {
     config["spool"].as_table_mut().unwrap().insert("budget_bytes".to_owned(), (2 << 20).into());
     fs::write(&site.files.config, config.to_string()).unwrap();
     let (_sensor, address) = collector(&world, &site);
-    (0..NODES).for_each(|node| world.kill(node));
+    world.kill(0);
     let (exporter, mut numbers) = (UdpSocket::bind("127.0.0.1:0").unwrap(), 0..);
     wait_until("the spool is full", || {
         numbers
@@ -131,7 +131,7 @@ fn events_that_a_full_spool_refused_are_a_fault_and_a_finding() {
             .for_each(|number| _ = exporter.send_to(&export(number), &address).unwrap());
         fs::read_to_string(&site.files.ledger).unwrap().contains("dropped")
     });
-    (0..NODES).for_each(|node| world.start(node));
+    world.start(0);
     wait_until("the fault", || {
         let faults = world.try_get(0, "/api/v1/faults", &[]).unwrap_or_default();
         faults["faults"]

@@ -168,7 +168,7 @@ fn a_node_with_only_the_required_keys_trusts_loopback_until_it_has_a_token() {
     let grant = "credentials create --for intruder --role admin";
     for is_new in [false, true] {
         if is_new {
-            (0..NODES).for_each(|node| world.kill(node));
+            world.kill(0);
             world.mesh.wipe_node(0).unwrap();
         }
         world.mesh.start_node(0).unwrap();

@@ -312,12 +312,13 @@ fn replay_remotely(server: &Server<'_>, remote: &Machine) {
     let token = server.ask("token create --site local");
     let enrol = token["command"].as_str().unwrap().strip_prefix("wardmesh-").unwrap();
     remote.run(&format!("{enrol} --config sensor.toml"), 0);
-    replay_again(remote);
+    replay(remote, "");
 }
 
 /// Replays the capture with a sensor that is enrolled.
-fn replay_again(remote: &Machine) {
-    let mut replay = remote.command("sensor replay ward.pcap --config sensor.toml");
+fn replay(remote: &Machine, flags: &str) {
+    let mut replay =
+        remote.command(&format!("sensor replay ward.pcap --config sensor.toml {flags}"));
     let mut replay = replay.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
     wait_until("the remote replay ends", || replay.try_wait().unwrap().is_some());
     assert!(replay.wait().unwrap().success());

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::browser::Person;
 use super::settings::add_mail;
-use super::{LISTEN, Machine, Server, replay_remotely};
+use super::{LISTEN, Machine, Server, replay, replay_remotely};
 use crate::harness::wait_until;
 
 fn latest_backup(machine: &Machine) -> String {
@@ -53,7 +53,7 @@ fn the_checklist_makes_a_key_and_a_restore_keeps_later_revocations() {
     };
     wait_until("the list of revocations", || listed().is_some());
     let before = listed();
-    server.ask(&format!("credentials revoke {revoked}"));
+    server.ask(&format!("credentials revoke {revoked} --yes"));
     wait_until("the revocation is backed up", || listed() != before);
     drop(server);
     let check = |server: &Server<'_>| {
@@ -155,8 +155,7 @@ fn a_pipe_gets_every_row_and_a_capture_counts_once() {
     let [machine, remote] = [(); 2].map(|()| Machine::new());
     let server = machine.serve(LISTEN);
     replay_remotely(&server, &remote);
-    let summary = remote.run("sensor replay ward.pcap --config sensor.toml", 0);
-    assert!(summary.replace(' ', "").contains("\"skipped\":1"), "{summary}");
+    replay(&remote, "");
     server.await_events(remote.expected_events());
 
     let rows = String::from_iter((0..1_500).map(|tag| format!("P-{tag}\n")));

@@ -69,7 +69,7 @@ fn the_recovery_file_brings_back_people_secrets_settings_and_later_sensors() {
 
     let server = new.serve(&restore);
     assert!(
-        new.read("stderr").contains("Repeat the revocations")
+        new.read("stderr").contains("Later revocations are kept")
             && !new.read("stderr").contains("set up again")
     );
     assert_eq!(server.events(), old.expected_events());
@@ -78,7 +78,7 @@ fn the_recovery_file_brings_back_people_secrets_settings_and_later_sensors() {
     assert_eq!(new.read("data/sink-secrets/mail-password"), "hunter2");
     assert_eq!(server.get("access")["idle_timeout_seconds"], 420);
     assert_eq!(server.get("setup")["machine"]["backup_recipients"], json!([key]));
-    replay_again(&remote);
+    replay(&remote, "--again");
     let events = server.events();
     assert!(events > old.expected_events());
     assert_eq!(server.ask("sensors list").as_array().unwrap().len(), 2);

@@ -1,3 +1,5 @@
+//! What a restore ends, and what it leaves.
+
 #![allow(clippy::unwrap_used)]
 
 use super::*;

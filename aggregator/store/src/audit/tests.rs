@@ -1,3 +1,5 @@
+//! The audit files through a backup, a late node and retention.
+
 #![allow(clippy::unwrap_used)]
 
 use std::time::Duration;

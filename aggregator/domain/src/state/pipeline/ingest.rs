@@ -68,7 +68,9 @@ impl State {
     ) -> Result<(), BatchReceipt> {
         let rejected = BatchReceipt::Rejected;
         let is_revoked = self.sensor(submission.sensor).is_some_and(|one| one.revoked_at.is_some());
-        if is_revoked && !self.takes_spooled(submission) {
+        if is_revoked
+            && !self.takes_spooled(submission.sensor, &submission.frame, submission.clock_offset)
+        {
             return Err(rejected(Reason::Revoked));
         }
         let Some(sensor) = self.tables.sensors.get(&submission.sensor) else {

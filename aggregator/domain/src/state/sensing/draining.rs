@@ -11,7 +11,6 @@ use wardmesh_common::wire::Lane;
 use wardmesh_common::wire::frame::Frame;
 use wardmesh_common::wire::message::Reason;
 
-use crate::state::pipeline::ingest::Submission;
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Removable};
 use crate::state::{Feature, State};
@@ -69,13 +68,18 @@ impl State {
     }
 
     /// Whether a revoked sensor sealed a batch before its site was retired. A later one on the bulk lane ends the backlog.
-    pub(in crate::state) fn takes_spooled(&mut self, submission: &Submission) -> bool {
-        let Some(until) = self.drains_until(submission.sensor) else { return false };
-        let Ok(Frame { header, .. }) = Frame::open(&submission.frame) else { return false };
-        let sealed_at = header.sealed_at.as_nanos().saturating_add_signed(submission.clock_offset);
+    pub(in crate::state) fn takes_spooled(
+        &mut self,
+        sensor: SensorId,
+        frame: &[u8],
+        clock_offset: i64,
+    ) -> bool {
+        let Some(until) = self.drains_until(sensor) else { return false };
+        let Ok(Frame { header, .. }) = Frame::open(frame) else { return false };
+        let sealed_at = header.sealed_at.as_nanos().saturating_add_signed(clock_offset);
         let is_earlier = sealed_at <= until.as_nanos();
         if !is_earlier && header.lane == Lane::Bulk {
-            self.end_draining(submission.sensor);
+            self.end_draining(sensor);
         }
         is_earlier
     }
