@@ -89,8 +89,10 @@ impl Losses {
     fn refuse(&self, events: u32) {
         self.refused.fetch_add(events.into(), Ordering::AcqRel);
         let now = clock::now().as_millis();
-        // It fails if an earlier refusal is still to be reported.
-        let _ = self.refused_since.compare_exchange(0, now, Ordering::AcqRel, Ordering::Acquire);
+        if self.refused_since.compare_exchange(0, now, Ordering::AcqRel, Ordering::Acquire).is_ok()
+        {
+            tracing::warn!("the spool is full, and refuses new events");
+        }
     }
 
     /// Whether the spool or its disk was full since the last `take`. This is reported as soon as the spool has

@@ -121,7 +121,7 @@ fn events_that_a_full_spool_refused_are_a_fault_and_a_finding() {
     let mut config: toml::Table = fs::read_to_string(&site.files.config).unwrap().parse().unwrap();
     config["spool"].as_table_mut().unwrap().insert("budget_bytes".to_owned(), (2 << 20).into());
     fs::write(&site.files.config, config.to_string()).unwrap();
-    let (_sensor, address) = collector(&world, &site);
+    let (sensor, address) = collector(&world, &site);
     world.kill(0);
     let (exporter, mut numbers) = (UdpSocket::bind("127.0.0.1:0").unwrap(), 0..);
     wait_until("the spool is full", || {
@@ -129,7 +129,7 @@ fn events_that_a_full_spool_refused_are_a_fault_and_a_finding() {
             .by_ref()
             .take(40)
             .for_each(|number| _ = exporter.send_to(&export(number), &address).unwrap());
-        fs::read_to_string(&site.files.ledger).unwrap().contains("dropped")
+        fs::read_to_string(sensor.log()).unwrap().contains("refuses new events")
     });
     world.start(0);
     wait_until("the fault", || {
