@@ -48,7 +48,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: wardmesh-backup-first-910b3b88
+  name: wardmesh-backup-first-a553a504
   labels:
     app.kubernetes.io/name: aggregator
     app.kubernetes.io/instance: wardmesh
@@ -98,6 +98,7 @@ spec:
             - snapshot
             - save
             - /backup/installed.snapshot
+            - --rollups
           env:
             - name: WARDMESH_SERVER
               value: https://wardmesh-api.wardmesh.svc.cluster.local:8443

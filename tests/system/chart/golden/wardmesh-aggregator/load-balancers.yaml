@@ -13,7 +13,7 @@ metadata:
     helm.sh/chart: wardmesh-aggregator-0.7.0
   annotations:
     nginx.ingress.kubernetes.io/backend-protocol: HTTPS
-    nginx.ingress.kubernetes.io/proxy-body-size: 64m
+    nginx.ingress.kubernetes.io/proxy-body-size: 2g
 spec:
   ingressClassName: nginx
   rules:

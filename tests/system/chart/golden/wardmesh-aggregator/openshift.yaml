@@ -1,3 +1,756 @@
+# backup.yaml
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: wardmesh-backup
+  labels:
+    app.kubernetes.io/name: wardmesh-aggregator
+    app.kubernetes.io/instance: wardmesh
+    app.kubernetes.io/component: node
+    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: wardmesh
+    helm.sh/chart: wardmesh-aggregator-0.7.0
+  annotations:
+    # Backups outlive what they are of.
+    helm.sh/resource-policy: keep
+spec:
+  accessModes: [ReadWriteOnce]
+  resources:
+    requests:
+      storage: 20Gi
+---
+# A WaitForFirstConsumer claim stays pending until a pod uses it, and `helm install --wait` waits for the claim.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: wardmesh-backup-first-047e61d1
+  labels:
+    app.kubernetes.io/name: wardmesh-aggregator
+    app.kubernetes.io/instance: wardmesh
+    app.kubernetes.io/component: node
+    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: wardmesh
+    helm.sh/chart: wardmesh-aggregator-0.7.0
+spec:
+  # Retries for about an hour, until the cluster is initialised.
+  backoffLimit: 16
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: wardmesh-aggregator
+        app.kubernetes.io/instance: wardmesh
+        app.kubernetes.io/component: client
+    spec:
+      automountServiceAccountToken: false
+      # Variables for each Service of the namespace could be taken for settings.
+      enableServiceLinks: false
+      securityContext:
+        fsGroupChangePolicy: OnRootMismatch
+        runAsNonRoot: true
+        seccompProfile:
+          type: RuntimeDefault
+      restartPolicy: OnFailure
+      containers:
+        - name: save
+          image: wardmesh-aggregator:0.7.0
+          imagePullPolicy: IfNotPresent
+          command: [/wardmesh]
+          args:
+            - snapshot
+            - save
+            - /backup/installed.snapshot
+            - --rollups
+          env:
+            - name: WARDMESH_SERVER
+              value: https://wardmesh-api.wardmesh.svc.cluster.local:8443
+            - name: WARDMESH_CA
+              value: /run/secrets/wardmesh/ca.crt
+            - name: WARDMESH_TOKEN_FILE
+              value: /run/secrets/wardmesh/token
+          resources:
+            requests: {cpu: 10m, memory: 32Mi}
+            limits: {memory: 128Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - {name: credentials, mountPath: /run/secrets/wardmesh, readOnly: true}
+            - {name: backup, mountPath: /backup}
+      volumes:
+        - name: credentials
+          projected:
+            defaultMode: 0440
+            sources:
+              - secret:
+                  name: wardmesh-api-tls
+                  items: [{key: ca.crt, path: ca.crt}]
+              - secret:
+                  name: wardmesh-admin
+                  items: [{key: token, path: token}]
+        - name: backup
+          persistentVolumeClaim: {claimName: wardmesh-backup}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: wardmesh-backup-friday
+  labels:
+    app.kubernetes.io/name: wardmesh-aggregator
+    app.kubernetes.io/instance: wardmesh
+    app.kubernetes.io/component: node
+    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: wardmesh
+    helm.sh/chart: wardmesh-aggregator-0.7.0
+spec:
+  schedule: "17 2 * * 5"
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 3600
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 1
+  jobTemplate:
+    spec:
+      backoffLimit: 4
+      template:
+        metadata:
+          labels:
+            app.kubernetes.io/name: wardmesh-aggregator
+            app.kubernetes.io/instance: wardmesh
+            app.kubernetes.io/component: client
+        spec:
+          automountServiceAccountToken: false
+          # Variables for each Service of the namespace could be taken for settings.
+          enableServiceLinks: false
+          securityContext:
+            fsGroupChangePolicy: OnRootMismatch
+            runAsNonRoot: true
+            seccompProfile:
+              type: RuntimeDefault
+          restartPolicy: OnFailure
+          containers:
+            - name: save
+              image: wardmesh-aggregator:0.7.0
+              imagePullPolicy: IfNotPresent
+              command: [/wardmesh]
+              args:
+                - snapshot
+                - save
+                - /backup/friday.snapshot
+                - --rollups
+              env:
+                - name: WARDMESH_SERVER
+                  value: https://wardmesh-api.wardmesh.svc.cluster.local:8443
+                - name: WARDMESH_CA
+                  value: /run/secrets/wardmesh/ca.crt
+                - name: WARDMESH_TOKEN_FILE
+                  value: /run/secrets/wardmesh/token
+                - name: WARDMESH_BACKUP_MAX_AGE
+                  value: 26h
+              resources:
+                requests: {cpu: 10m, memory: 32Mi}
+                limits: {memory: 128Mi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities:
+                  drop:
+                  - ALL
+                readOnlyRootFilesystem: true
+              volumeMounts:
+                - {name: credentials, mountPath: /run/secrets/wardmesh, readOnly: true}
+                - {name: backup, mountPath: /backup}
+          volumes:
+            - name: credentials
+              projected:
+                defaultMode: 0440
+                sources:
+                  - secret:
+                      name: wardmesh-api-tls
+                      items: [{key: ca.crt, path: ca.crt}]
+                  - secret:
+                      name: wardmesh-admin
+                      items: [{key: token, path: token}]
+            - name: backup
+              persistentVolumeClaim: {claimName: wardmesh-backup}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: wardmesh-backup-monday
+  labels:
+    app.kubernetes.io/name: wardmesh-aggregator
+    app.kubernetes.io/instance: wardmesh
+    app.kubernetes.io/component: node
+    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: wardmesh
+    helm.sh/chart: wardmesh-aggregator-0.7.0
+spec:
+  schedule: "17 2 * * 1"
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 3600
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 1
+  jobTemplate:
+    spec:
+      backoffLimit: 4
+      template:
+        metadata:
+          labels:
+            app.kubernetes.io/name: wardmesh-aggregator
+            app.kubernetes.io/instance: wardmesh
+            app.kubernetes.io/component: client
+        spec:
+          automountServiceAccountToken: false
+          # Variables for each Service of the namespace could be taken for settings.
+          enableServiceLinks: false
+          securityContext:
+            fsGroupChangePolicy: OnRootMismatch
+            runAsNonRoot: true
+            seccompProfile:
+              type: RuntimeDefault
+          restartPolicy: OnFailure
+          containers:
+            - name: save
+              image: wardmesh-aggregator:0.7.0
+              imagePullPolicy: IfNotPresent
+              command: [/wardmesh]
+              args:
+                - snapshot
+                - save
+                - /backup/monday.snapshot
+                - --rollups
+              env:
+                - name: WARDMESH_SERVER
+                  value: https://wardmesh-api.wardmesh.svc.cluster.local:8443
+                - name: WARDMESH_CA
+                  value: /run/secrets/wardmesh/ca.crt
+                - name: WARDMESH_TOKEN_FILE
+                  value: /run/secrets/wardmesh/token
+                - name: WARDMESH_BACKUP_MAX_AGE
+                  value: 26h
+              resources:
+                requests: {cpu: 10m, memory: 32Mi}
+                limits: {memory: 128Mi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities:
+                  drop:
+                  - ALL
+                readOnlyRootFilesystem: true
+              volumeMounts:
+                - {name: credentials, mountPath: /run/secrets/wardmesh, readOnly: true}
+                - {name: backup, mountPath: /backup}
+          volumes:
+            - name: credentials
+              projected:
+                defaultMode: 0440
+                sources:
+                  - secret:
+                      name: wardmesh-api-tls
+                      items: [{key: ca.crt, path: ca.crt}]
+                  - secret:
+                      name: wardmesh-admin
+                      items: [{key: token, path: token}]
+            - name: backup
+              persistentVolumeClaim: {claimName: wardmesh-backup}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: wardmesh-backup-monthly
+  labels:
+    app.kubernetes.io/name: wardmesh-aggregator
+    app.kubernetes.io/instance: wardmesh
+    app.kubernetes.io/component: node
+    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: wardmesh
+    helm.sh/chart: wardmesh-aggregator-0.7.0
+spec:
+  schedule: "47 3 1 * *"
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 3600
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 1
+  jobTemplate:
+    spec:
+      backoffLimit: 4
+      template:
+        metadata:
+          labels:
+            app.kubernetes.io/name: wardmesh-aggregator
+            app.kubernetes.io/instance: wardmesh
+            app.kubernetes.io/component: client
+        spec:
+          automountServiceAccountToken: false
+          # Variables for each Service of the namespace could be taken for settings.
+          enableServiceLinks: false
+          securityContext:
+            fsGroupChangePolicy: OnRootMismatch
+            runAsNonRoot: true
+            seccompProfile:
+              type: RuntimeDefault
+          restartPolicy: OnFailure
+          containers:
+            - name: save
+              image: wardmesh-aggregator:0.7.0
+              imagePullPolicy: IfNotPresent
+              command: [/wardmesh]
+              args:
+                - snapshot
+                - save
+                - /backup/monthly.snapshot
+                - --rollups
+              env:
+                - name: WARDMESH_SERVER
+                  value: https://wardmesh-api.wardmesh.svc.cluster.local:8443
+                - name: WARDMESH_CA
+                  value: /run/secrets/wardmesh/ca.crt
+                - name: WARDMESH_TOKEN_FILE
+                  value: /run/secrets/wardmesh/token
+                - name: WARDMESH_BACKUP_MAX_AGE
+                  value: 26h
+              resources:
+                requests: {cpu: 10m, memory: 32Mi}
+                limits: {memory: 128Mi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities:
+                  drop:
+                  - ALL
+                readOnlyRootFilesystem: true
+              volumeMounts:
+                - {name: credentials, mountPath: /run/secrets/wardmesh, readOnly: true}
+                - {name: backup, mountPath: /backup}
+          volumes:
+            - name: credentials
+              projected:
+                defaultMode: 0440
+                sources:
+                  - secret:
+                      name: wardmesh-api-tls
+                      items: [{key: ca.crt, path: ca.crt}]
+                  - secret:
+                      name: wardmesh-admin
+                      items: [{key: token, path: token}]
+            - name: backup
+              persistentVolumeClaim: {claimName: wardmesh-backup}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: wardmesh-backup-saturday
+  labels:
+    app.kubernetes.io/name: wardmesh-aggregator
+    app.kubernetes.io/instance: wardmesh
+    app.kubernetes.io/component: node
+    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: wardmesh
+    helm.sh/chart: wardmesh-aggregator-0.7.0
+spec:
+  schedule: "17 2 * * 6"
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 3600
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 1
+  jobTemplate:
+    spec:
+      backoffLimit: 4
+      template:
+        metadata:
+          labels:
+            app.kubernetes.io/name: wardmesh-aggregator
+            app.kubernetes.io/instance: wardmesh
+            app.kubernetes.io/component: client
+        spec:
+          automountServiceAccountToken: false
+          # Variables for each Service of the namespace could be taken for settings.
+          enableServiceLinks: false
+          securityContext:
+            fsGroupChangePolicy: OnRootMismatch
+            runAsNonRoot: true
+            seccompProfile:
+              type: RuntimeDefault
+          restartPolicy: OnFailure
+          containers:
+            - name: save
+              image: wardmesh-aggregator:0.7.0
+              imagePullPolicy: IfNotPresent
+              command: [/wardmesh]
+              args:
+                - snapshot
+                - save
+                - /backup/saturday.snapshot
+                - --rollups
+              env:
+                - name: WARDMESH_SERVER
+                  value: https://wardmesh-api.wardmesh.svc.cluster.local:8443
+                - name: WARDMESH_CA
+                  value: /run/secrets/wardmesh/ca.crt
+                - name: WARDMESH_TOKEN_FILE
+                  value: /run/secrets/wardmesh/token
+                - name: WARDMESH_BACKUP_MAX_AGE
+                  value: 26h
+              resources:
+                requests: {cpu: 10m, memory: 32Mi}
+                limits: {memory: 128Mi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities:
+                  drop:
+                  - ALL
+                readOnlyRootFilesystem: true
+              volumeMounts:
+                - {name: credentials, mountPath: /run/secrets/wardmesh, readOnly: true}
+                - {name: backup, mountPath: /backup}
+          volumes:
+            - name: credentials
+              projected:
+                defaultMode: 0440
+                sources:
+                  - secret:
+                      name: wardmesh-api-tls
+                      items: [{key: ca.crt, path: ca.crt}]
+                  - secret:
+                      name: wardmesh-admin
+                      items: [{key: token, path: token}]
+            - name: backup
+              persistentVolumeClaim: {claimName: wardmesh-backup}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: wardmesh-backup-sunday
+  labels:
+    app.kubernetes.io/name: wardmesh-aggregator
+    app.kubernetes.io/instance: wardmesh
+    app.kubernetes.io/component: node
+    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: wardmesh
+    helm.sh/chart: wardmesh-aggregator-0.7.0
+spec:
+  schedule: "17 2 * * 0"
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 3600
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 1
+  jobTemplate:
+    spec:
+      backoffLimit: 4
+      template:
+        metadata:
+          labels:
+            app.kubernetes.io/name: wardmesh-aggregator
+            app.kubernetes.io/instance: wardmesh
+            app.kubernetes.io/component: client
+        spec:
+          automountServiceAccountToken: false
+          # Variables for each Service of the namespace could be taken for settings.
+          enableServiceLinks: false
+          securityContext:
+            fsGroupChangePolicy: OnRootMismatch
+            runAsNonRoot: true
+            seccompProfile:
+              type: RuntimeDefault
+          restartPolicy: OnFailure
+          containers:
+            - name: save
+              image: wardmesh-aggregator:0.7.0
+              imagePullPolicy: IfNotPresent
+              command: [/wardmesh]
+              args:
+                - snapshot
+                - save
+                - /backup/sunday.snapshot
+                - --rollups
+              env:
+                - name: WARDMESH_SERVER
+                  value: https://wardmesh-api.wardmesh.svc.cluster.local:8443
+                - name: WARDMESH_CA
+                  value: /run/secrets/wardmesh/ca.crt
+                - name: WARDMESH_TOKEN_FILE
+                  value: /run/secrets/wardmesh/token
+                - name: WARDMESH_BACKUP_MAX_AGE
+                  value: 26h
+              resources:
+                requests: {cpu: 10m, memory: 32Mi}
+                limits: {memory: 128Mi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities:
+                  drop:
+                  - ALL
+                readOnlyRootFilesystem: true
+              volumeMounts:
+                - {name: credentials, mountPath: /run/secrets/wardmesh, readOnly: true}
+                - {name: backup, mountPath: /backup}
+          volumes:
+            - name: credentials
+              projected:
+                defaultMode: 0440
+                sources:
+                  - secret:
+                      name: wardmesh-api-tls
+                      items: [{key: ca.crt, path: ca.crt}]
+                  - secret:
+                      name: wardmesh-admin
+                      items: [{key: token, path: token}]
+            - name: backup
+              persistentVolumeClaim: {claimName: wardmesh-backup}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: wardmesh-backup-thursday
+  labels:
+    app.kubernetes.io/name: wardmesh-aggregator
+    app.kubernetes.io/instance: wardmesh
+    app.kubernetes.io/component: node
+    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: wardmesh
+    helm.sh/chart: wardmesh-aggregator-0.7.0
+spec:
+  schedule: "17 2 * * 4"
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 3600
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 1
+  jobTemplate:
+    spec:
+      backoffLimit: 4
+      template:
+        metadata:
+          labels:
+            app.kubernetes.io/name: wardmesh-aggregator
+            app.kubernetes.io/instance: wardmesh
+            app.kubernetes.io/component: client
+        spec:
+          automountServiceAccountToken: false
+          # Variables for each Service of the namespace could be taken for settings.
+          enableServiceLinks: false
+          securityContext:
+            fsGroupChangePolicy: OnRootMismatch
+            runAsNonRoot: true
+            seccompProfile:
+              type: RuntimeDefault
+          restartPolicy: OnFailure
+          containers:
+            - name: save
+              image: wardmesh-aggregator:0.7.0
+              imagePullPolicy: IfNotPresent
+              command: [/wardmesh]
+              args:
+                - snapshot
+                - save
+                - /backup/thursday.snapshot
+                - --rollups
+              env:
+                - name: WARDMESH_SERVER
+                  value: https://wardmesh-api.wardmesh.svc.cluster.local:8443
+                - name: WARDMESH_CA
+                  value: /run/secrets/wardmesh/ca.crt
+                - name: WARDMESH_TOKEN_FILE
+                  value: /run/secrets/wardmesh/token
+                - name: WARDMESH_BACKUP_MAX_AGE
+                  value: 26h
+              resources:
+                requests: {cpu: 10m, memory: 32Mi}
+                limits: {memory: 128Mi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities:
+                  drop:
+                  - ALL
+                readOnlyRootFilesystem: true
+              volumeMounts:
+                - {name: credentials, mountPath: /run/secrets/wardmesh, readOnly: true}
+                - {name: backup, mountPath: /backup}
+          volumes:
+            - name: credentials
+              projected:
+                defaultMode: 0440
+                sources:
+                  - secret:
+                      name: wardmesh-api-tls
+                      items: [{key: ca.crt, path: ca.crt}]
+                  - secret:
+                      name: wardmesh-admin
+                      items: [{key: token, path: token}]
+            - name: backup
+              persistentVolumeClaim: {claimName: wardmesh-backup}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: wardmesh-backup-tuesday
+  labels:
+    app.kubernetes.io/name: wardmesh-aggregator
+    app.kubernetes.io/instance: wardmesh
+    app.kubernetes.io/component: node
+    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: wardmesh
+    helm.sh/chart: wardmesh-aggregator-0.7.0
+spec:
+  schedule: "17 2 * * 2"
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 3600
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 1
+  jobTemplate:
+    spec:
+      backoffLimit: 4
+      template:
+        metadata:
+          labels:
+            app.kubernetes.io/name: wardmesh-aggregator
+            app.kubernetes.io/instance: wardmesh
+            app.kubernetes.io/component: client
+        spec:
+          automountServiceAccountToken: false
+          # Variables for each Service of the namespace could be taken for settings.
+          enableServiceLinks: false
+          securityContext:
+            fsGroupChangePolicy: OnRootMismatch
+            runAsNonRoot: true
+            seccompProfile:
+              type: RuntimeDefault
+          restartPolicy: OnFailure
+          containers:
+            - name: save
+              image: wardmesh-aggregator:0.7.0
+              imagePullPolicy: IfNotPresent
+              command: [/wardmesh]
+              args:
+                - snapshot
+                - save
+                - /backup/tuesday.snapshot
+                - --rollups
+              env:
+                - name: WARDMESH_SERVER
+                  value: https://wardmesh-api.wardmesh.svc.cluster.local:8443
+                - name: WARDMESH_CA
+                  value: /run/secrets/wardmesh/ca.crt
+                - name: WARDMESH_TOKEN_FILE
+                  value: /run/secrets/wardmesh/token
+                - name: WARDMESH_BACKUP_MAX_AGE
+                  value: 26h
+              resources:
+                requests: {cpu: 10m, memory: 32Mi}
+                limits: {memory: 128Mi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities:
+                  drop:
+                  - ALL
+                readOnlyRootFilesystem: true
+              volumeMounts:
+                - {name: credentials, mountPath: /run/secrets/wardmesh, readOnly: true}
+                - {name: backup, mountPath: /backup}
+          volumes:
+            - name: credentials
+              projected:
+                defaultMode: 0440
+                sources:
+                  - secret:
+                      name: wardmesh-api-tls
+                      items: [{key: ca.crt, path: ca.crt}]
+                  - secret:
+                      name: wardmesh-admin
+                      items: [{key: token, path: token}]
+            - name: backup
+              persistentVolumeClaim: {claimName: wardmesh-backup}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: wardmesh-backup-wednesday
+  labels:
+    app.kubernetes.io/name: wardmesh-aggregator
+    app.kubernetes.io/instance: wardmesh
+    app.kubernetes.io/component: node
+    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: wardmesh
+    helm.sh/chart: wardmesh-aggregator-0.7.0
+spec:
+  schedule: "17 2 * * 3"
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 3600
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 1
+  jobTemplate:
+    spec:
+      backoffLimit: 4
+      template:
+        metadata:
+          labels:
+            app.kubernetes.io/name: wardmesh-aggregator
+            app.kubernetes.io/instance: wardmesh
+            app.kubernetes.io/component: client
+        spec:
+          automountServiceAccountToken: false
+          # Variables for each Service of the namespace could be taken for settings.
+          enableServiceLinks: false
+          securityContext:
+            fsGroupChangePolicy: OnRootMismatch
+            runAsNonRoot: true
+            seccompProfile:
+              type: RuntimeDefault
+          restartPolicy: OnFailure
+          containers:
+            - name: save
+              image: wardmesh-aggregator:0.7.0
+              imagePullPolicy: IfNotPresent
+              command: [/wardmesh]
+              args:
+                - snapshot
+                - save
+                - /backup/wednesday.snapshot
+                - --rollups
+              env:
+                - name: WARDMESH_SERVER
+                  value: https://wardmesh-api.wardmesh.svc.cluster.local:8443
+                - name: WARDMESH_CA
+                  value: /run/secrets/wardmesh/ca.crt
+                - name: WARDMESH_TOKEN_FILE
+                  value: /run/secrets/wardmesh/token
+                - name: WARDMESH_BACKUP_MAX_AGE
+                  value: 26h
+              resources:
+                requests: {cpu: 10m, memory: 32Mi}
+                limits: {memory: 128Mi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities:
+                  drop:
+                  - ALL
+                readOnlyRootFilesystem: true
+              volumeMounts:
+                - {name: credentials, mountPath: /run/secrets/wardmesh, readOnly: true}
+                - {name: backup, mountPath: /backup}
+          volumes:
+            - name: credentials
+              projected:
+                defaultMode: 0440
+                sources:
+                  - secret:
+                      name: wardmesh-api-tls
+                      items: [{key: ca.crt, path: ca.crt}]
+                  - secret:
+                      name: wardmesh-admin
+                      items: [{key: token, path: token}]
+            - name: backup
+              persistentVolumeClaim: {claimName: wardmesh-backup}
+
 # bootstrap.yaml
 # No hook: `helm install --wait` would wait for ready nodes before it, and they are ready once it has run. A Job cannot
 # be changed, so that another one has another name.

@@ -47,7 +47,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: inventory-backup-first-764d1703
+  name: inventory-backup-first-9dc36bc6
   labels:
     app.kubernetes.io/name: wardmesh-aggregator
     app.kubernetes.io/instance: wardmesh
@@ -89,6 +89,7 @@ spec:
             - /backup/installed.snapshot.age
             - --recipient
             - age1u3ggn2aunx04x7j85znyyvn40p0035ys6lwkkl05taul82e4ggmq6kjhaj
+            - --rollups
           env:
             - name: WARDMESH_SERVER
               value: https://inventory-api.wardmesh.svc.cluster.local:8443
@@ -173,6 +174,7 @@ spec:
                 - /backup/monday.snapshot.age
                 - --recipient
                 - age1u3ggn2aunx04x7j85znyyvn40p0035ys6lwkkl05taul82e4ggmq6kjhaj
+                - --rollups
               env:
                 - name: WARDMESH_SERVER
                   value: https://inventory-api.wardmesh.svc.cluster.local:8443
