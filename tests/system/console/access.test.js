@@ -79,7 +79,7 @@ async function shows(page, ...texts) {
 
 /** Follows a link in a new browser. Returns its page and the recovery codes. */
 async function enrol(link, fields = {}) {
-  const page = await newPage(browser, nodes[0].url, faults);
+  const page = await newPage(browser, new URL(link).origin, faults);
   await page.goto(link);
   await shows(page, "authenticator app");
   const code = totp(await page.locator("pre").innerText());
@@ -312,12 +312,14 @@ scenario("a clinic is set up in the browser", async () => {
   const [sink] = (await read("sinks")).data;
   assert.deepEqual([sink.min_severity, sink.topics.includes("digest")], ["medium", true]);
   await step("backups", { Folder: `${directory}/clinic-backups` }, "Back up now and daily");
-  await openChecklist();
-  await page.locator("#backups > details").evaluate((details) => (details.open = true));
-  const [key] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Download the key" }).click()]);
+  // Only a person with a second factor gets the key.
+  const [lead] = await enrol(/http\S+invitation\S+/.exec(node.banner)[0], { "Your name": "IT lead", "E-mail address": "it@example.org" });
+  await eventually(() => lead.goto("/console/setup"));
+  await lead.locator("#backups > details").evaluate((details) => (details.open = true));
+  const [key] = await Promise.all([lead.waitForEvent("download"), lead.getByRole("button", { name: "Download the key" }).click()]);
   assert.match(readFileSync(await key.path(), "utf8"), /^AGE-SECRET-KEY-1/m);
-  await page.getByLabel("The key is saved").check();
-  await Promise.all([page.waitForNavigation(), page.getByRole("button", { name: "Delete the key from this server" }).click()]);
+  await lead.getByLabel("The key is saved").check();
+  await follow(lead, "button", "Delete the key from this server");
   for (const id of ["site", "networks", "scanners", "mail", "backups"]) await done(id);
   const stored = readdirSync(`${directory}/clinic/node`, { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
   assert.deepEqual(stored.filter((one) => readFileSync(`${one.parentPath ?? one.path}/${one.name}`).includes(PASSWORD)), []);
