@@ -153,7 +153,7 @@ fn the_audit_log_beyond_the_state_is_listed_restored_and_fetched_by_a_new_node()
 }
 
 #[test]
-fn a_node_with_only_the_required_keys_trusts_loopback_until_it_has_a_token() {
+fn a_node_with_only_the_required_keys_lets_loopback_found_the_cluster_and_grant_nothing() {
     let mut world = World::found_small();
     world.kill(0);
     let config = &world.mesh.nodes()[0].config;

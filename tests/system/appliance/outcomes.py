@@ -66,10 +66,12 @@ def fill_spool(clinic: Clinic, _: Variant) -> Causes:
     time.sleep(15)
     clinic.server.start()
     yield r"spool.*lost \d+ events from"
-    for finding in clinic.server.ask("list findings --filter rule:sensor-disk-full"):
-        clinic.server.ask(f"findings resolve {finding['id']}")
     config.write_text(before)
     clinic.remote.shell("systemctl restart wardmesh-sensor")
+    # The stop can lose more flows, which the next start reports.
+    time.sleep(15)
+    for finding in clinic.server.ask("list findings --filter rule:sensor-disk-full"):
+        clinic.server.ask(f"findings resolve {finding['id']}")
 
 
 def close_mailbox(clinic: Clinic, _: Variant) -> Causes:

@@ -6,7 +6,7 @@ const SOURCES = new URL("aggregator/console/src/", ROOT);
 
 /** Members that the API omits unless they apply, and those of an object that may be null. */
 const OPTIONAL = new Set(
-  `affected backup_running feeds_running classes conflict conflicts connections contacts device due end_of_life errors hint id involvement ip likely listed_twice location mac name
+  `affected backup_key_unsaved backup_running feeds_running classes conflict conflicts connections contacts device due end_of_life errors hint id involvement ip likely listed_twice location mac name
   owner pointer prefix reason shared software ticket ticket_url timeline use_suspected values vlan zone`.split(/\s+/),
 );
 

@@ -158,6 +158,7 @@ fn backup_key(page: &Page, machine: &Value) -> Html {
                 (Field::new("saved", "The key is saved on another machine, such as in a password manager").required().checkbox(false))
                 button { "Delete the key from this server" }
             }))
+            p.muted { "Both need your second factor." }
         }
     }
 }
