@@ -65,11 +65,21 @@ def fill_spool(clinic: Clinic, _: Variant) -> Causes:
     # The sensor waits ten seconds for each flow's other direction.
     time.sleep(15)
     clinic.server.start()
+
+    def batches() -> int:
+        return sum(sensor["batches"] for sensor in clinic.server.ask("sensors list"))
+
+    def is_drained() -> bool:
+        earlier = batches()
+        time.sleep(5)
+        return batches() - earlier <= 2
+
+    health.check_capture(clinic, clinic.remote_mirror, "remote")
+    health.poll("the spool to drain", is_drained)
     yield r"spool.*lost \d+ events from"
+    health.eventually("the acknowledged data", lambda: health.check_ledger(clinic))
     config.write_text(before)
     clinic.remote.shell("systemctl restart wardmesh-sensor")
-    # The stop can lose more flows, which the next start reports.
-    time.sleep(15)
     for finding in clinic.server.ask("list findings --filter rule:sensor-disk-full"):
         clinic.server.ask(f"findings resolve {finding['id']}")
 
