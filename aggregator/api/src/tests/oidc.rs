@@ -329,6 +329,28 @@ async fn a_person_appears_at_the_first_sign_in_and_can_be_disabled() {
 }
 
 #[tokio::test]
+async fn a_view_pauses_while_its_owner_has_not_signed_in_for_90_days() {
+    const DAY: u64 = 86_400;
+    let provider = provider().await;
+    let (client, node) = node(&provider);
+    let receiver = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", receiver.local_addr().unwrap());
+    let sink = json!({"name": "desk", "type": "webhook", "url": url, "topics": ["views"]});
+    assert!(client.away(TOKEN).post("/api/v1/sinks", &sink.to_string()).await.status < 300);
+    assert_eq!(sign_in(&client, &provider, json!({})).await.status, 303);
+    let expiry = at(100 * DAY).as_nanos() / 1_000_000_000;
+    let owner =
+        client.away(&token(&provider, &[json!({"email": "jo@example.org", "exp": expiry})]));
+    let view = json!({"list": "devices", "sink": "desk", "notify": true});
+    let paused = json!("Its owner has not signed in for 90 days, and may have left.");
+    for (days, error) in [(89, Value::Null), (2, paused)] {
+        node.advance(days * DAY);
+        let saved = send(&owner, "PUT", &format!("/api/v1/views/after-{days}"), &view).await;
+        assert_eq!((saved.status, &saved.json()["error"]), (200, &error), "{}", saved.text);
+    }
+}
+
+#[tokio::test]
 async fn with_require_mfa_the_provider_must_state_a_second_factor() {
     let provider = provider().await;
     let (client, _) = node_with(&provider, true);
