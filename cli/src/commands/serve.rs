@@ -279,7 +279,9 @@ async fn supervise(start: Start) -> anyhow::Result<End> {
     };
     capture.stop().await;
     node.shutdown().await;
-    running.aside(revocations::keep).await?;
+    if let Err(cause) = running.aside(revocations::keep).await? {
+        note(&format!("warning: a restore could give revoked access back: cannot write {cause}"));
+    }
     // A signal during the shutdown cancels a restart.
     if matches!(end, Ok(End::Restart)) && tokio::time::timeout(Duration::ZERO, signal).await.is_ok()
     {

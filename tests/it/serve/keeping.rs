@@ -83,6 +83,29 @@ fn the_checklist_makes_a_key_and_a_restore_keeps_later_revocations() {
 }
 
 #[test]
+fn a_list_of_revocations_that_cannot_be_written_is_a_fault() {
+    let machine = Machine::new();
+    let server = machine.serve(LISTEN);
+    let list = || {
+        let mut files =
+            fs::read_dir(machine.path("data")).unwrap().map(|file| file.unwrap().path());
+        files.find(|file| file.file_name().unwrap().to_str().unwrap().starts_with("revocations-"))
+    };
+    wait_until("the list of revocations", || list().is_some());
+    let list = list().unwrap();
+    let is_reported = || {
+        server.post("sites", &json!({"site": "north", "title": "North"}));
+        server.failures().contains("revoked access back")
+    };
+    wait_until("a folder in its place", || {
+        fs::remove_file(&list).and_then(|()| fs::create_dir(&list)).is_ok()
+    });
+    wait_until("the fault", is_reported);
+    fs::remove_dir(&list).unwrap();
+    wait_until("its end", || !is_reported());
+}
+
+#[test]
 fn a_schedule_without_a_key_goes_on_unencrypted() {
     let machine = Machine::new();
     machine.serve(LISTEN).stop();

@@ -32,6 +32,7 @@ fn load(file: &Path) -> io::Result<Option<Revocations>> {
 
 fn store(file: &Path, revocations: &Revocations) -> io::Result<()> {
     atomic_file::replace(file, PRIVATE, |file| file.write_all(&revocations.encode()))
+        .map_err(|cause| io::Error::new(cause.kind(), format!("{}: {cause}", file.display())))
 }
 
 /// Brings the file in each folder up to date. Blocking.

@@ -30,6 +30,7 @@ pub(super) struct Controls {
     pub(super) feeds: Arc<Job>,
     pub(super) backups: Arc<Job>,
     pub(super) recovery: Arc<Job>,
+    pub(super) revocations: Arc<Job>,
     /// Told when the sensor must start again with other interfaces.
     pub(super) capture_changed: Notify,
     pub(super) check_wanted: Notify,
@@ -77,6 +78,7 @@ impl Controls {
             feeds: Arc::default(),
             backups: Arc::default(),
             recovery: Arc::default(),
+            revocations: Arc::default(),
             capture_changed: Notify::new(),
             check_wanted: Notify::new(),
             restart_wanted: Notify::new(),
@@ -182,7 +184,8 @@ impl Machine for Controls {
 
     fn health(&self) -> MachineHealth {
         let mut health = locked(&self.health).clone();
-        let of_jobs = [&self.backups, &self.recovery].map(|job| job.progress().fault);
+        let of_jobs =
+            [&self.backups, &self.recovery, &self.revocations].map(|job| job.progress().fault);
         health.faults.extend(of_jobs.into_iter().flatten());
         health.faults.extend(self.feeds.progress().fault.filter(|_| self.choices().daily_feeds));
         health

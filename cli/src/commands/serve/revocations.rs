@@ -4,9 +4,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use wardmesh_node::backup::revocations;
+use wardmesh_query::backend::machine::Fault;
 
 use super::Running;
-use super::job::{Job, Outcome};
+use super::job::Outcome;
 
 /// How often the audit log is checked for a new entry.
 const PERIOD: Duration = Duration::from_secs(1);
@@ -14,25 +15,32 @@ const PERIOD: Duration = Duration::from_secs(1);
 /// Without one, the files are still written this often, as after a failure or for a new folder.
 const UNCHANGED_FOR: Duration = Duration::from_secs(10);
 
-/// Writes the files once. A failure is retried, and the backups report a folder that cannot be written.
-pub(super) fn keep(running: &Running) {
+/// Writes the files once.
+pub(super) fn keep(running: &Running) -> std::io::Result<()> {
+    if running.replica.state().cluster().is_none() {
+        return Ok(());
+    }
     let beside_backups =
         running.choices().backup_dir.filter(|_| !running.directory.has_lost_data());
     let folders = Vec::from_iter([running.directory.path("")].into_iter().chain(beside_backups));
-    let has_cluster = running.replica.state().cluster().is_some();
-    if has_cluster {
-        let _ = revocations::keep(&running.replica, &folders);
-    }
+    revocations::keep(&running.replica, &folders)
+}
+
+fn fault(cause: &std::io::Error) -> Fault {
+    let message = format!("a restore could give revoked access back: cannot write {cause}");
+    Fault::failure("backup", message, "make that folder writable, and free space on its disk")
 }
 
 pub(super) fn start(running: &Arc<Running>) -> std::io::Result<()> {
-    let (running, mut written) = (Arc::clone(running), None::<(u64, Instant)>);
-    Arc::<Job>::default().repeat("revocations", move |_| {
-        let entries = running.replica.state().retained_audit_entries().end;
-        if written.is_none_or(|(known, at)| known != entries || at.elapsed() >= UNCHANGED_FOR) {
-            keep(&running);
-            written = Some((entries, Instant::now()));
+    let own = Arc::clone(running);
+    let mut tried = None::<(u64, Instant)>;
+    let mut failure = None;
+    running.revocations.repeat("revocations", move |_| {
+        let entries = own.replica.state().retained_audit_entries().end;
+        if tried.is_none_or(|(known, at)| known != entries || at.elapsed() >= UNCHANGED_FOR) {
+            failure = keep(&own).err().as_ref().map(fault);
+            tried = Some((entries, Instant::now()));
         }
-        Outcome { fault: None, pause: PERIOD }
+        Outcome { fault: failure.clone(), pause: PERIOD }
     })
 }
