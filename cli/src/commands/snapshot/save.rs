@@ -9,12 +9,18 @@ use wardmesh_node::backup::{self, SideFile};
 
 use super::encryption::{self, Recipient};
 use crate::commands::prelude::*;
+use crate::failure::Problem;
 
 /// Where and how a backup is written.
 pub(crate) struct Destination<'a> {
     pub(crate) file: &'a Path,
     /// None leaves it in clear.
     pub(crate) recipients: &'a [Recipient],
+}
+
+/// Whether an error says that the node has no such file: its release has no route for it, or its rollups are off.
+fn means_none(side: SideFile, problem: &Problem) -> bool {
+    problem.status == 404 || matches!(side, SideFile::Rollups) && problem.code == "refused"
 }
 
 /// Writes to a file and to its checker.
@@ -49,12 +55,7 @@ impl Destination<'_> {
     ) -> Result<Option<u64>, Failure> {
         let (file, route) = (side.path(self.file), format!("/api/v1/cluster/{}", side.name()));
         let download = |to: &mut dyn Write| match client.download(&route, query, to) {
-            // The node is of an earlier release, or keeps no rollups.
-            Err(Failure::Problem(problem))
-                if problem.status == 404 || problem.code == "refused" =>
-            {
-                Ok(())
-            }
+            Err(Failure::Problem(problem)) if means_none(side, &problem) => Ok(()),
             downloaded => downloaded,
         };
         let saved = self.save(&file, download, |arriving| {
