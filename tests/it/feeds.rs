@@ -117,6 +117,20 @@ fn a_correction_without_a_new_date_is_found() {
 }
 
 #[test]
+fn a_document_that_an_earlier_reader_imported_is_read_again() {
+    let (desk, mirror) = (Desk::new(), Mirror::new());
+    mirror.update(&desk, "feed.json --save usb", 0);
+    assert_eq!(mirror.update(&desk, "feed.json --save usb", 0), [0, 0, 0]);
+    let cursor = fs::read_to_string(desk.path("usb/.csaf.cursor")).unwrap();
+    let (revision, _) =
+        cursor.split(' ').find(|word| !word.starts_with('@')).unwrap().split_once(':').unwrap();
+    // Release 0.6.0 stored the start of the published checksum's hash.
+    let earlier = publishers::sha256(&CHECKSUM.as_bytes()[..64]);
+    fs::write(desk.path("usb/.csaf.cursor"), format!("{revision}:{earlier:.8}")).unwrap();
+    assert_eq!(mirror.update(&desk, "feed.json --save usb", 0), [1, 0, 0]);
+}
+
+#[test]
 fn a_rate_limited_update_fetches_medical_advisories_first_and_says_what_is_left() {
     let (desk, mirror) = (Desk::new(), Mirror::new());
     let medical = fs::read_to_string(fixture("advisory.json")).unwrap().replace("EX-", "ICSMA-");

@@ -40,6 +40,21 @@ fn rollups_outlive_the_archive_and_reach_a_new_node_and_a_backup() {
     world.restart(1);
     wait_until("a restarted node has the same totals", || flows(&world, 1) == expected);
 
+    (0..NODES).for_each(|node| world.kill(node));
+    for node in [0, 1] {
+        std::fs::remove_dir_all(world.data(node, "store/rollups")).unwrap();
+        world.mesh.start_node(node).unwrap();
+    }
+    wait_until("two nodes without rollups have a quorum", || {
+        world.try_get(0, "/api/v1/sites", &[("consistency", "linearizable")]).is_ok()
+    });
+    // They ask each other twice a second at first.
+    std::thread::sleep(std::time::Duration::from_secs(2));
+    let refusal = world.try_get(0, "/api/v1/cluster/rollups", &[]).unwrap_err();
+    assert!(refusal.to_string().contains("still building"), "{refusal}");
+    world.start(2);
+    wait_until("the silent peer is asked again", || flows(&world, 0) == expected);
+
     let new = world.mesh.add_node(4).unwrap();
     let server = |node: usize| format!("http://{}", world.mesh.nodes()[node].http_address);
     wardmesh(&[
