@@ -135,7 +135,7 @@ impl QueryApi {
             MachineChange::Access { allowed_networks, secret_hosts, .. } => {
                 self.try_limits(allowed_networks.as_deref(), secret_hosts.as_deref()).await?;
             }
-            MachineChange::BackupKeySaved if !self.has_downloaded_key(asked) => {
+            MachineChange::BackupKeySaved if self.latest_step(asked, &[DOWNLOAD_KEY]).is_none() => {
                 return Err(invalid("Download the key first."));
             }
             _ => {}
@@ -201,22 +201,20 @@ impl QueryApi {
         aside(move || machine.status()).await
     }
 
-    /// Whether the caller has just chosen the first recipient of the recovery file, and nobody has downloaded it since.
-    fn is_setting_up_recovery(&self, asked: &Requester) -> bool {
+    /// The author and the words of the latest recent audit entry that has one of these words.
+    fn latest_step(&self, asked: &Requester, steps: &[&str]) -> Option<(String, String)> {
         let state = self.backend.state();
         let recent = state.audit_entries(&asked.principal.tenant, None);
         let mut recent = recent.take_while(|deed| state.at().since(deed.at) <= SET_UP_WITHIN);
-        let latest = recent.find(|deed| {
-            deed.what == AUDIT && [FIRST_RECIPIENT, DOWNLOAD].contains(&deed.about.as_str())
-        });
-        latest.is_some_and(|deed| deed.about == FIRST_RECIPIENT && deed.by == asked.principal.name)
+        let deed =
+            recent.find(|deed| deed.what == AUDIT && steps.contains(&deed.about.as_str()))?;
+        Some((deed.by.clone(), deed.about.clone()))
     }
 
-    fn has_downloaded_key(&self, asked: &Requester) -> bool {
-        let state = self.backend.state();
-        let recent = state.audit_entries(&asked.principal.tenant, None);
-        let mut recent = recent.take_while(|deed| state.at().since(deed.at) <= SET_UP_WITHIN);
-        recent.any(|deed| deed.what == AUDIT && deed.about == DOWNLOAD_KEY)
+    /// Whether the caller has just chosen the first recipient of the recovery file, and nobody has downloaded it since.
+    fn is_setting_up_recovery(&self, asked: &Requester) -> bool {
+        self.latest_step(asked, &[FIRST_RECIPIENT, DOWNLOAD])
+            .is_some_and(|(by, step)| step == FIRST_RECIPIENT && by == asked.principal.name)
     }
 
     /// The private key of the backups, until it is saved. It is returned only after the audit entry is stored.

@@ -71,7 +71,7 @@ impl QueryApi {
         change: Change,
     ) -> Result<u64, Error> {
         let key = change.key.clone();
-        let batch = Batch { scope: None, changes: vec![change], entry: None };
+        let batch = Batch::bookkeeping(vec![change]);
         let (receipt, index) =
             self.record(Intent::WriteDocuments(batch).into_action(tenant.clone())).await?;
         decided(receipt, "document", key)?;

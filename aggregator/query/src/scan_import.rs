@@ -195,7 +195,7 @@ impl QueryApi {
         });
         for plan in plans.await? {
             for changes in plan.map_err(|cause| Error::new(ErrorKind::Refused, cause))? {
-                let batch = Intent::WriteDocuments(Batch { scope: None, changes, entry: None });
+                let batch = Intent::WriteDocuments(Batch::bookkeeping(changes));
                 let (receipt, index) = self.record(batch.into_action(tenant.clone())).await?;
                 decided(receipt, "scanner's results", &tenant)?;
                 self.applied_here(index, WAIT_DEFAULT).await?;

@@ -49,7 +49,7 @@ impl QueryApi {
             let is_new = hosts.iter().any(|host| !bound.contains(host));
             let binding = SecretHosts { hosts: Vec::from_iter(hosts), bound_at: clock::now() };
             let changes = vec![Change::put(&name, Vec::new(), &binding)];
-            let intent = Intent::WriteDocuments(Batch { scope: None, changes, entry: None });
+            let intent = Intent::WriteDocuments(Batch::bookkeeping(changes));
             if is_new
                 && self
                     .view_of(&Principal::system(tenant.clone()))

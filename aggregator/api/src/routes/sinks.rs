@@ -165,7 +165,7 @@ struct SinkTest {
     key: String,
     /// Node that sent it.
     node: String,
-    /// What is left to check, if the receiver accepts a message before it posts it.
+    /// The remaining check, if the receiver accepts a message before it posts it.
     #[serde(skip_serializing_if = "Option::is_none")]
     note: Option<&'static str>,
 }

@@ -1,4 +1,4 @@
-//! What a restore ends, and what it leaves.
+//! The access that a restore ends, and the access that it leaves.
 
 #![allow(clippy::unwrap_used)]
 

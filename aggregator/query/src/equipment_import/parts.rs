@@ -17,7 +17,7 @@ pub(super) fn marked(
     name: &str,
     mut intents: Vec<Intent>,
 ) -> Result<Vec<Intent>, Error> {
-    let write = |changes| Intent::WriteDocuments(Batch { scope: None, changes, entry: None });
+    let write = |changes| Intent::WriteDocuments(Batch::bookkeeping(changes));
     if view.needs_upgrade(write(Vec::new())).is_some() {
         return Ok(intents);
     }

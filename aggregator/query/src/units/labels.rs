@@ -126,11 +126,7 @@ impl QueryApi {
                     let deletion = Change::delete::<UnitLabels>(&stored.row.key)
                         .expecting(stored.row.revision);
                     intents.extend(own);
-                    intents.push(Intent::WriteDocuments(Batch {
-                        scope: None,
-                        changes: vec![deletion],
-                        entry: None,
-                    }));
+                    intents.push(Intent::WriteDocuments(Batch::bookkeeping(vec![deletion])));
                 }
             }
             Ok::<_, Error>(intents)

@@ -140,11 +140,8 @@ impl QueryApi {
                 return Err(Error::new(ErrorKind::Refused, detail));
             }
             previous.clone_from(&changes);
-            self.record_decision(
-                tenant,
-                Intent::WriteDocuments(Batch { scope: None, changes, entry: None }),
-            )
-            .await?;
+            self.record_decision(tenant, Intent::WriteDocuments(Batch::bookkeeping(changes)))
+                .await?;
         }
     }
 }

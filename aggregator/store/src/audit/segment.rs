@@ -21,7 +21,7 @@ pub(super) fn damaged() -> io::Error {
     )
 }
 
-/// What a reader needs to skip a file.
+/// A file's summary, by which a reader can skip it.
 pub(super) struct Head {
     pub(super) first: u64,
     pub(super) newest: Timestamp,

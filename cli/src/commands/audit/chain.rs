@@ -7,7 +7,7 @@ use wardmesh_domain::state::audit::{AuditEntry, BEGINNING};
 
 use crate::commands::prelude::*;
 
-/// What the chain needs of an entry, so that a long log fits into memory.
+/// The part of an entry that the chain needs, so that a long log fits into memory.
 struct Link {
     place: u64,
     hash: [u8; 32],

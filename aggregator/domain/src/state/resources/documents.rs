@@ -137,6 +137,14 @@ pub struct Batch {
 
 record!(Batch { scope, changes, entry });
 
+impl Batch {
+    /// The cluster's own changes, which have no scope and no audit entry.
+    #[must_use]
+    pub const fn bookkeeping(changes: Vec<Change>) -> Self {
+        Self { scope: None, changes, entry: None }
+    }
+}
+
 pub(in crate::state) const WRITE: Handler<Batch> = Handler {
     apply: |state, call, batch| {
         let receipt = state.write_documents(call, batch);
