@@ -15,6 +15,7 @@ use wardmesh_domain::state::inventory::evidence::Field;
 
 use crate::segmentation::site::Site;
 
+pub mod administration;
 mod doubts;
 pub mod firmware;
 pub mod look_alikes;
@@ -23,7 +24,7 @@ pub mod products;
 /// Subjects of one question. Further ones make another question.
 const SUBJECTS_MAX: usize = 200;
 
-pub const KINDS: [&str; 7] = [
+pub const KINDS: [&str; 8] = [
     "shared-address",
     "zone",
     "provisional-class",
@@ -31,6 +32,7 @@ pub const KINDS: [&str; 7] = [
     "product",
     look_alikes::KIND,
     "home",
+    administration::KIND,
 ];
 
 /// The write that answers a question.
@@ -43,6 +45,8 @@ pub enum Write {
         is_shared: bool,
     },
     Label(Field),
+    /// Gives the subject, an address, a role.
+    Role,
     /// Links the subject, a model of this vendor, to products.
     Link {
         vendor: String,

@@ -283,8 +283,7 @@ impl Offline {
     pub fn check_behaviours(&mut self) -> std::io::Result<()> {
         let mut monitor = Monitor::of_history();
         self.evaluate(&mut monitor)?;
-        // Evaluate again, because the rules are stricter with hosts that the first pass raised
-        // findings about.
+        // Evaluate again, because an act that the first pass reported is no precedent.
         self.evaluate(&mut monitor)
     }
 

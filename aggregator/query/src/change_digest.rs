@@ -1,4 +1,4 @@
-//! The daily digest, which mail and chat get instead of a message for each harmless change, or each finding below their lowest severity.
+//! The daily digest, which mail and chat get instead of a message for each question, harmless change, or finding below their lowest severity.
 
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::detection::findings::{Finding, Severity};
 use wardmesh_domain::state::detection::notices::{Notice, Occasion};
 use wardmesh_domain::state::detection::sinks::{Format, Settings, Sink, Topic};
-use wardmesh_domain::state::detection::steps::{CHANGE, CHANGE_DIGEST};
+use wardmesh_domain::state::detection::steps::{CHANGE, CHANGE_DIGEST, is_question};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_store::rollups::{DAY, floor};
 
@@ -27,7 +27,7 @@ const REMEMBERED: Duration = Duration::from_hours(48);
 fn wants_digest(Settings { format, filter, .. }: &Settings) -> bool {
     matches!(format, Format::Text | Format::Slack | Format::Teams)
         && filter.topics.contains(&Topic::Findings)
-        && (filter.min_severity <= Severity::Low || filter.topics.contains(&Topic::Digest))
+        && (filter.min_severity <= Severity::Medium || filter.topics.contains(&Topic::Digest))
 }
 
 /// Sends each sink the changes of the last whole UTC day, once.
@@ -59,23 +59,41 @@ fn notice(api: &QueryApi, tenant: TenantId, sink: &Settings, day: Timestamp) -> 
     let state = api.pinned(&reader);
     let is_change =
         |one: &Finding| one.severity == Severity::Low && one.detail.contains_key(CHANGE);
-    let is_held_back =
-        |one: &Finding| (Severity::Low..sink.filter.min_severity).contains(&one.severity);
+    let asks = |one: &Finding| is_question(&one.rule, one.severity);
+    let is_held_back = |one: &Finding| match one.severity < sink.filter.min_severity {
+        true => one.severity >= Severity::Low && sink.filter.topics.contains(&Topic::Digest),
+        false => is_change(one) || asks(one),
+    };
+    let is_announced = |one: &Finding| {
+        let all = api.backend.state();
+        all.incident_of(one).is_some_and(|incident| all.status_of(incident).is_pending())
+    };
     let changes = state.findings().filter(|one| {
-        (is_change(one) || is_held_back(one))
+        is_held_back(one)
             && [one.raised_at, one.changed_at].iter().any(|at| floor(*at, DAY) == day)
             && state.status_of(one).is_pending()
+            && !(asks(one) && is_announced(one))
     });
     let mut changes: Vec<_> = changes.collect();
-    changes.sort_by_key(|one| Reverse(one.severity));
+    changes.sort_by_key(|one| Reverse((asks(one), one.severity)));
     let severity = changes.first()?.severity;
     let total = changes.len() as u64;
+    let questions = changes.iter().filter(|one| asks(one)).count() as u64;
+    let ask = "Did you or a colleague do this? If so, mark it as expected. If nobody did, treat it as an intrusion.";
     let (count, advice) = match changes.iter().all(|one| is_change(one)) {
+        _ if questions == total => (counted(total, "question"), ask),
+        _ if questions > 0 => {
+            let rest = counted(total - questions, "lesser finding");
+            (format!("{} and {rest}", counted(questions, "question")), ask)
+        }
         true => (counted(total, "change") + " in the network", "None of them needs action."),
         false => (counted(total, "lesser finding"), "They were not sent on their own."),
     };
     let lines = changes.iter().take(LINES_MAX).enumerate();
-    let lines = lines.map(|(at, one)| (format!("{CHANGE}.{at:02}"), state.display_title(one)));
+    let lines = lines.map(|(at, one)| {
+        let label = if asks(one) { "Question: " } else { "" };
+        (format!("{CHANGE}.{at:02}"), format!("{label}{}", state.display_title(one)))
+    });
     let listed = match changes.len() > LINES_MAX {
         true => format!("The first {LINES_MAX} are listed. "),
         false => String::new(),

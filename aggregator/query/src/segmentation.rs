@@ -179,7 +179,14 @@ impl QueryApi {
             !self.backend.state().is_site_retired(&asked.principal.tenant, &site.id)
         });
         let scope = asked.principal.sites.clone();
-        aside(move || questions::open(&sites, scope.as_deref())).await
+        let proposals = Vec::from_iter(sites.iter().filter_map(|site| {
+            questions::administration::open(
+                &self.backend.state(),
+                &asked.principal.tenant,
+                &site.id,
+            )
+        }));
+        aside(move || [proposals, questions::open(&sites, scope.as_deref())].concat()).await
     }
 
     /// Runs `work` on the traffic of the selected devices. Sites without any are left out, unless one site is read.

@@ -8,8 +8,16 @@ use crate::{list, resolve};
 
 const PATH: &str = "/api/v1/exceptions";
 const HOSTS_PATH: &str = "/api/v1/detection/hosts";
-const ROLES: [&str; 7] =
-    ["scanner", "monitoring", "proxy", "dhcp-server", "dns-server", "router", "pump-server"];
+const ROLES: [&str; 8] = [
+    "administration",
+    "scanner",
+    "monitoring",
+    "proxy",
+    "dhcp-server",
+    "dns-server",
+    "router",
+    "pump-server",
+];
 
 fn or(one: &Value, member: &str, otherwise: &str) -> String {
     Some(at(one, member)).filter(|text| !text.is_empty()).unwrap_or_else(|| otherwise.to_owned())

@@ -136,7 +136,7 @@ fn devices_of_different_kinds_that_begin_to_beacon_together_are_no_rollout() {
     );
     let alarms = cluster.alarms();
     assert!(
-        hosts.iter().all(|host| alarms.contains(&format!("high beacon a {host}"))),
+        hosts.iter().all(|host| alarms.contains(&format!("medium beacon a {host}"))),
         "{alarms:?}"
     );
     assert_eq!(cluster.list("findings?rule=incident").len(), 0, "one tactic is no incident");
@@ -185,7 +185,7 @@ fn an_expected_behaviour_stays_quiet_for_its_source_alone_until_it_is_withdrawn(
     let (mut cluster, hours) = (learned(), Duration::from_hours);
     let rdp = events("rdp-from-office");
     play(&mut cluster, &rdp);
-    let finding = cluster.list("findings?rule=remote-administration&severity=high").remove(0);
+    let finding = cluster.list("findings?rule=remote-administration&severity=medium").remove(0);
     let expect = format!("POST findings/{}/expect", finding["id"].as_str().unwrap());
     assert_eq!(cluster.request_as(None, &expect, &json!({})).0, 400);
     assert_eq!(cluster.request_as(None, &expect, &json!({"reason": "new engineer"})).0, 204);
@@ -201,7 +201,7 @@ fn an_expected_behaviour_stays_quiet_for_its_source_alone_until_it_is_withdrawn(
         &json!({}),
     );
     play(&mut cluster, &later(&rdp, hours(4)));
-    assert!(cluster.alarms().contains(&"high remote-administration a 10.20.3.34".to_owned()));
+    assert!(cluster.alarms().contains(&"medium remote-administration a 10.20.3.34".to_owned()));
 }
 
 #[test]
@@ -277,7 +277,7 @@ fn dicomweb_and_fhir_that_leave_in_clear_are_reported() {
     for name in ["dicomweb", "fhir"] {
         let alarms = Cluster::of(&super::field::events(name)).alarms();
         assert!(
-            matches!(&alarms[..], [one] if one.starts_with("high clinical-data-in-clear")),
+            matches!(&alarms[..], [one] if one.starts_with("medium clinical-data-in-clear")),
             "{name}: {alarms:?}"
         );
     }

@@ -17,6 +17,7 @@ use super::cluster::{Cluster, Sensor};
 mod account;
 mod evidence;
 mod exceptions;
+mod paging;
 mod properties;
 mod severity;
 
@@ -192,9 +193,9 @@ fn each_attack_is_one_finding_for_each_host() {
         (&BASELINE, "ssh-to-every-hypervisor", one("high remote-administration a 10.20.3.36")),
         (&BASELINE, "beacon-on-five-computers", beacons),
         (&BASELINE, "port-scan-of-one-scanner", one("high port-scan a 10.20.3.32")),
-        (&BASELINE, "remote-tool-on-pump-server", one("high remote-control-tool a 10.20.0.40")),
+        (&BASELINE, "remote-tool-on-pump-server", one("medium remote-control-tool a 10.20.0.40")),
         (&FORTNIGHT, "spread-from-rdp-user", one("high remote-administration a 10.40.3.33")),
-        (&FORTNIGHT, "tunnel-outer-leg", one("medium dns-tunnel a 10.40.0.10")),
+        (&FORTNIGHT, "tunnel-outer-leg", one("high dns-tunnel a 10.40.0.10")),
         (&FORTNIGHT, "udp-beacon", one("medium beacon a 10.40.3.80")),
     ] {
         assert_eq!(alarms(baseline, &case(name)), expected, "{name}");
@@ -279,7 +280,7 @@ fn a_name_outlasts_a_day_and_a_restart_of_the_sensor() {
         )
     };
     assert_eq!(alarms(&FORTNIGHT, &calls(&to)), [""; 0]);
-    assert!(alarms(&FORTNIGHT, &calls("198.18.9.9")).contains(&format!("high beacon a {from}")));
+    assert!(alarms(&FORTNIGHT, &calls("198.18.9.9")).contains(&format!("medium beacon a {from}")));
 }
 
 #[test]
@@ -306,7 +307,7 @@ fn a_resolver_is_not_named_beside_its_client() {
     });
     let client = Party { mac: None, ip: "10.40.3.31".parse().ok(), vlan: None };
     let inner: Vec<_> = queries.map(|event| Event { device: client, ..event.clone() }).collect();
-    assert_eq!(alarms(&FORTNIGHT, &[inner, outer].concat()), ["medium dns-tunnel a 10.40.3.31"]);
+    assert_eq!(alarms(&FORTNIGHT, &[inner, outer].concat()), ["high dns-tunnel a 10.40.3.31"]);
 }
 
 #[test]
@@ -325,7 +326,7 @@ fn the_lab_shows_both_users_of_the_controller_and_the_studies_of_one_request() {
     );
     assert_eq!(
         alarms(&baseline, &events("lab/one-move")),
-        ["high dicom-harvesting a 10.20.30.163"]
+        ["medium dicom-harvesting a 10.20.30.163"]
     );
     let found = alarms(&baseline, &[events("lab/sweep"), events("lab/one-move")].concat());
     assert!(found.iter().all(|alarm| !alarm.contains("impersonation")), "{found:?}");
@@ -356,7 +357,7 @@ fn acts_without_a_known_protocol_are_found() {
         ),
         (
             vec![flow(at, "198.18.9.9", ("10.20.0.70", 3_389, "rdp"), [9_000, 90_000])],
-            "high inbound-access a 10.20.0.70",
+            "medium inbound-access a 10.20.0.70",
         ),
         (
             vec![flow(at, pc, ("198.18.9.9", 443, "ssh"), [9_000, 9_000])],
@@ -440,7 +441,7 @@ fn a_ransomware_chain_is_one_incident_before_its_first_file_is_rewritten() {
 }
 
 #[test]
-fn three_low_findings_of_one_host_are_an_incident() {
+fn low_findings_do_not_add_up() {
     let mut cluster = BASELINE.learned();
     let pc = "10.20.3.36";
     let at = next_day();
@@ -454,7 +455,8 @@ fn three_low_findings_of_one_host_are_an_incident() {
     );
     assert_eq!(cluster.alarms(), [""; 0]);
     play(&mut cluster, &[counted(&share, "file-changes", [0, 300])]);
-    assert_eq!(cluster.alarms(), ["medium incident a 10.20.3.36"]);
+    assert_eq!(cluster.list("findings?severity=low&rule=first-access&rule=unusual-transfer&rule=mass-file-change").len(), 3);
+    assert_eq!(cluster.alarms(), [""; 0]);
 }
 
 #[test]
@@ -468,9 +470,9 @@ fn a_remote_tool_is_reported_while_learning_and_listed_when_that_ends() {
 
     cluster.offline.end_learning();
     play(&mut cluster, &later(&case("ssh-to-every-hypervisor"), hours(12)));
-    let [habits] = &cluster.list("findings?rule=risky-habits")[..] else {
-        panic!("{:?}", cluster.findings())
-    };
+    let mut all = cluster.list("findings?rule=risky-habits");
+    all.retain(|one| one["title"].to_string().contains("risky habits"));
+    let [habits] = &all[..] else { panic!("{:?}", cluster.findings()) };
     let hosts = cluster.get(&format!("findings/{}/devices", habits["id"].as_str().unwrap()));
     let lines = texts(&hosts["data"], "ip").into_iter().zip(texts(&hosts["data"], "detail"));
     let lines = BTreeMap::from_iter(lines);

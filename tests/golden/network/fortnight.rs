@@ -14,7 +14,12 @@ fn normal_days_are_quiet_and_each_attack_is_reported_once() {
     let sites = [("north", View::Routed), ("south", View::MirroredTwice), ("west", View::Routed)];
     let mut hospitals =
         sites.map(|(site, view)| Hospital::new(&mut cluster, Scenario::of_site(site, 1), view));
-    cluster.post("detection/hosts", &json!({"address": "10.20.0.252", "role": "scanner"}));
+    for (site, _) in sites {
+        cluster.post(
+            "detection/hosts",
+            &json!({"address": "10.20.0.252", "role": "scanner", "site": site}),
+        );
+    }
     for day in 1..=14 {
         hospitals.iter_mut().for_each(|hospital| hospital.live_a_day(&mut cluster, &[]));
         cluster.offline.settle();

@@ -172,7 +172,7 @@ fn a_poller_whose_targets_answer_no_sensor_is_a_scanner() {
             event.service.as_mut().unwrap().protocol = None;
         }
     }
-    assert_eq!(replay(&sensors, &[]).alarms(), ["high host-scan north 10.1.0.30"]);
+    assert_eq!(replay(&sensors, &[]).alarms(), ["medium host-scan north 10.1.0.30"]);
 }
 
 #[test]

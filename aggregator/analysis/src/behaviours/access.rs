@@ -107,16 +107,13 @@ impl Case<'_> {
                 _ => own.push(verdict),
             }
         }
-        // The host's own finding about a change stays, because it is evidence.
         let changed: Vec<_> = changes.keys().map(|(service, _)| *service).collect();
         for ((service, target), verdicts) in changes {
-            statements.extend(self.first_access(service, &verdicts).map(|mut statement| {
-                let mut change = statement.alert.clone();
-                change.key.key = format!("changes to {service} of {target}");
-                change.title.push_str(", which is a change");
-                mark_change(&mut change);
-                statement.grouped = Some(change);
-                statement
+            statements.extend(self.first_access(service, &verdicts).map(|mut change| {
+                change.alert.key.key = format!("changes to {service} of {target}");
+                change.alert.title.push_str(", which is a change");
+                mark_change(&mut change.alert);
+                change
             }));
         }
         for (service, verdicts) in by_service {

@@ -129,6 +129,7 @@ pub(super) enum Topic {
 }
 
 pub(super) const SMB: Topic = Topic::Uses(Service(Transport::Tcp, Some(445)));
+pub(super) const SHARE: Topic = Topic::Administers("an admin share");
 
 /// The target of an act.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -251,7 +252,7 @@ fn reported<'a>(row: &'a Row, behaviour: &str) -> Acts<'a> {
         "proxied" => return [act(Topic::Destination, destination(name)), hosted_tool(name), None],
         "periodic" => act(Topic::Periodic, destination(name)),
         "long-query" => act(Topic::LongQuery, Object::Name(lower(name))),
-        "admin-share" => act(Topic::Administers("an admin share"), peer),
+        "admin-share" => act(SHARE, peer),
         "service-control" => act(Topic::Administers("service control"), peer),
         "password-spray" => act(Topic::Spray, peer),
         "password-guessing" => act(Topic::Guess, peer),

@@ -12,12 +12,12 @@ use wardmesh_common::id::FindingId;
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::catalogue;
-use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
 use wardmesh_domain::state::detection::findings::{Finding, Severity};
 use wardmesh_domain::state::detection::routine::{
     ANSWERS_ELSEWHERE, BROWSING_ANSWERED_MIN, KNOWN_ANSWERED_MIN, ROUTINE,
 };
+use wardmesh_domain::state::{Feature, State};
 use wardmesh_store::rollups::{Grain, HOUR, Query};
 
 use super::Sources;
@@ -96,6 +96,9 @@ fn escalation(state: &State, finding: &Finding) -> Option<Alert> {
     alert.evidence.extend(finding.evidence.first());
     alert.detail.clone_from(&finding.detail);
     alert.detail.remove(ROUTINE);
+    if state.has(Feature::Paging) {
+        alert.ask_if_doubtful(false);
+    }
     Some(alert)
 }
 

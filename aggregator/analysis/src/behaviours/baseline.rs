@@ -13,11 +13,11 @@ use wardmesh_domain::state::{State, Stored};
 use wardmesh_store::rollups::{DAY, Row};
 
 use super::acts::{self, Act, Object, Service, Topic};
+use super::administrators::Administrators;
 use super::concerns::CommonWith;
 use super::disputes::{Disputes, Subject};
 use super::hosts::{Host, hash};
 use super::roles::Role;
-use super::visits::Visits;
 use crate::flows;
 
 /// Something that began after the learning period is new for this long.
@@ -158,7 +158,7 @@ pub(super) struct Baseline {
     periods: Vec<Period>,
     /// By [`Key::is_service`].
     groups: [HashMap<u64, Group, Prehashed>; 2],
-    pub(super) visits: Visits,
+    pub(super) administrators: Administrators,
     pub(super) disputes: Disputes,
 }
 
@@ -205,7 +205,7 @@ impl Baseline {
     }
 
     pub(super) fn is_full(&self) -> bool {
-        !self.has_room(false) || !self.has_room(true) || self.visits.is_full()
+        !self.has_room(false) || !self.has_room(true)
     }
 
     /// Reads the sites and their learning periods.
@@ -251,15 +251,11 @@ impl Baseline {
         let subject = || Subject::of(act.topic, &act.object);
         let period = &mut self.periods[usize::from(site)];
         let is_recent = period.last.since(row.counts.last) <= NEW_FOR;
-        match (act.topic, target) {
-            (Topic::Administers(_), Some(target)) => {
-                self.visits.note(row, actor.id, target.id, is_recent);
-            }
-            (Topic::Writes(_), _) => {
-                period.first_share =
-                    Some(period.first_share.map_or(first, |known| known.min(first)));
-            }
-            _ => {}
+        if let Some(target) = target {
+            self.administrators.note(row, act.topic, actor, target);
+        }
+        if let Topic::Writes(_) = act.topic {
+            period.first_share = Some(period.first_share.map_or(first, |known| known.min(first)));
         }
         let is_disputed = || {
             let period = self.disputes.period(actor.id, subject);

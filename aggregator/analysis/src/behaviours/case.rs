@@ -7,20 +7,19 @@ use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::catalogue;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::detection::alerts::{AlertKey, Alerts, Endpoint};
+use wardmesh_domain::state::detection::alerts::{Alerts, Endpoint};
+use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::detection::settings::HostRole;
-use wardmesh_domain::state::detection::steps::RELATION;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_store::rollups::{DAY, End};
 
 use super::baseline::{Baseline, NEW_FOR, Period};
-use super::disputes::{Distrust, Subject};
+use super::disputes::Subject;
 use super::history::{History, Target, Use};
 use super::hosts::{Host, Hosts};
 use super::roles::Role;
 use super::statements::Statement;
-use super::sweeps::Scans;
 use super::{Excuses, Fleet};
 use crate::summary::display_name;
 
@@ -40,16 +39,6 @@ pub(super) struct Case<'a> {
     /// The time of the host's latest packet in its history, and its address.
     pub(super) now: Timestamp,
     ip: IpAddr,
-    pub(super) distrust: Distrust,
-}
-
-/// The results of all rules.
-struct Found {
-    scans: Scans,
-    statements: Vec<Statement>,
-    /// The index of the first statement of `first-access`, which come last.
-    accesses_from: usize,
-    redundant: Vec<AlertKey>,
 }
 
 impl<'a> Case<'a> {
@@ -78,28 +67,33 @@ impl<'a> Case<'a> {
             since,
             now,
             ip,
-            distrust: baseline.disputes.distrust(host.id),
         })
     }
 
     /// The host's alerts, and the keys of the findings that they make redundant.
-    pub(super) fn report(mut self) -> Alerts {
+    pub(super) fn report(self) -> Alerts {
         let mut out = Alerts::default();
-        let mut found = self.evaluate();
-        let own = found.statements.iter().filter(|one| one.is_alarm());
-        let distrust = own.map(|one| Distrust::of(one.alert.severity, &one.alert.detail)).max();
-        if let Some(distrust) = distrust.filter(|new| *new > self.distrust) {
-            self.distrust = distrust;
-            found = self.evaluate();
-        }
-        out.raise.extend(self.novelties(&found.scans, &found.statements));
-        out.clear.extend(found.redundant);
+        let scans = self.scans();
+        let mut statements: Vec<Statement> = scans.alerts.iter().cloned().map(Into::into).collect();
+        let single = [self.name_poisoning(), self.impersonation()].into_iter().flatten();
+        statements.extend(self.administration().into_iter().chain(single).map(Into::into));
+        statements
+            .extend(self.password_attacks().into_iter().chain(self.directory()).chain(self.data()));
+        statements.extend(self.outbound().into_iter().chain(self.inbound()).chain(self.floods()));
+        statements.extend(self.harvesting().into_iter().chain(self.hl7_senders()));
+        statements.extend(self.first_writes(&statements));
+        statements.extend(self.beacons(statements.iter().any(Statement::is_alarm)));
+        // A rule that the cluster's apply version lacks must not stand in for an older one.
+        let version = self.state.apply_version();
+        statements.retain(|one| {
+            catalogue::find(&one.alert.key.rule).is_some_and(|rule| rule.since() <= version)
+        });
         // A host that has done something else is no longer one among many.
-        let has_alarm = found.statements[..found.accesses_from].iter().any(Statement::is_alarm);
-        let is_accused = has_alarm || self.baseline.disputes.accused.contains_key(&self.host.id);
-        for Statement { alert, grouped, replaces } in found.statements {
-            let is_related = alert.detail.contains_key(RELATION);
-            if grouped.is_some() && (has_alarm || is_related && is_accused) {
+        let has_alarm = statements.iter().any(Statement::is_alarm);
+        statements.extend(self.first_accesses(&scans, &statements, &mut out.clear));
+        out.raise.extend(self.novelties(&scans, &statements));
+        for Statement { alert, grouped, replaces } in statements {
+            if grouped.is_some() && has_alarm {
                 out.raise.push(alert);
             } else {
                 out.raise.push(grouped.unwrap_or(alert));
@@ -109,29 +103,15 @@ impl<'a> Case<'a> {
         out
     }
 
-    fn evaluate(&self) -> Found {
-        let scans = self.scans();
-        let mut statements: Vec<Statement> = scans.alerts.iter().cloned().map(Into::into).collect();
-        let single = [self.administration(), self.name_poisoning(), self.impersonation()];
-        statements.extend(single.into_iter().flatten().map(Into::into));
-        statements
-            .extend(self.password_attacks().into_iter().chain(self.directory()).chain(self.data()));
-        statements.extend(self.outbound().into_iter().chain(self.inbound()).chain(self.floods()));
-        statements.extend(self.harvesting().into_iter().chain(self.hl7_senders()));
-        statements.extend(self.first_writes(&statements));
-        // A rule that the cluster's apply version lacks must not stand in for an older one.
-        let version = self.state.apply_version();
-        statements.retain(|one| {
-            catalogue::find(&one.alert.key.rule).is_some_and(|rule| rule.since() <= version)
-        });
-        let accesses_from = statements.len();
-        let mut redundant = Vec::new();
-        statements.extend(self.first_accesses(&scans, &statements, &mut redundant));
-        Found { scans, statements, accesses_from, redundant }
-    }
-
     pub(super) fn has_role(&self, roles: &[HostRole]) -> bool {
         self.state.authorisation(self.tenant, &self.history.site, roles, self.ip).is_some()
+    }
+
+    /// Counts a use of the host's role `administration`.
+    pub(super) fn note_listed_job(&self, at: Timestamp) {
+        let roles = [HostRole::Administration];
+        self.excuses
+            .note(self.state.authorisation(self.tenant, &self.history.site, &roles, self.ip), at);
     }
 
     /// Whether an exception covers an act: the host's role, or a decision about the target for this host or for all.
@@ -139,10 +119,11 @@ impl<'a> Case<'a> {
         &self,
         (rule, roles): (&str, &[HostRole]),
         target: &str,
-        at: Timestamp,
+        (severity, at): (Severity, Timestamp),
     ) -> bool {
         let (state, site) = (self.state, &self.history.site);
-        let expected = |source| state.expectation((self.tenant, site), rule, source, target);
+        let expected =
+            |source| state.expectation((self.tenant, site), (rule, severity), source, target);
         let id = state
             .authorisation(self.tenant, site, roles, self.ip)
             .or_else(|| expected(Some(self.source())))

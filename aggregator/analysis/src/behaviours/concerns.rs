@@ -1,25 +1,21 @@
-//! One row for each kind of act, and the table that turns its precedent, its target and the hosts' relation into a severity.
+//! One row for each kind of act, and the table that turns its precedent, its target and the hosts' relation into a grade.
 
 use wardmesh_common::wording::counted;
-use wardmesh_domain::state::detection::findings::Severity::{self, High, Low, Medium};
+use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::detection::settings::HostRole::{self, Monitoring, Proxy, Scanner};
 
 use self::Ability::{ChangeFiles, Connect, Disrupt, Prepare, RunCode, TakeData};
+use self::Grade::{Decisive, Serious, Unusual, Weak};
 use self::Relation::{
-    Administrator, Engineer, Installed, Need, Negotiated, NewServer, OwnAdministrator, OwnServer,
-    Poller, UpdateServer, UsualReceiver, UsualTool, Vendor,
+    Listed, Need, Negotiated, OwnAdministrator, OwnServer, UsualReceiver, Vendor,
 };
 use super::acts::MB;
 
 /// How far history explains an act, from fully to not at all.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Precedent {
-    /// The actor usually does this to this target, in about this amount.
-    SameTarget,
-    /// It usually does this to targets of this kind, and at least half as many.
+    /// The actor usually does this to targets of this kind, and at least half as many.
     SameKindOfTarget,
-    /// Enough other hosts usually do this to this target.
-    Common,
     /// Several hosts have just begun to.
     Shared,
     /// It does this to other kinds of target, or hosts of its kind do this to this kind.
@@ -42,38 +38,24 @@ pub(super) enum Importance {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Relation {
     Negotiated,
-    UsualTool,
+    Listed,
     Vendor,
-    UpdateServer,
     OwnAdministrator,
     Need,
     OwnServer,
     UsualReceiver,
-    Administrator,
-    Installed,
-    NewServer,
-    Engineer,
-    Poller,
 }
 
 impl Relation {
     pub(super) const fn words(self) -> &'static str {
         match self {
             Negotiated => "Another connection of these hosts negotiated the port",
-            UsualTool => "It is a usual administration host, with its usual tool",
+            Listed => "It is listed as an administration host",
             Vendor => "It is an approved vendor, within its window",
-            UpdateServer => "It is the update server that its target polls",
             OwnAdministrator => "It usually administers this very host",
             UsualReceiver => "It usually sends data to this destination",
             Need => "The class of device needs this service",
             OwnServer => "The two hosts usually work together",
-            Administrator => "It is a usual administration host",
-            Installed => "A usual administration host had just worked on it or its target",
-            NewServer => "It is a new server beside its target",
-            Engineer => {
-                "It may be a service engineer, on site or through the VPN: check the booking"
-            }
-            Poller => "It usually polls or scans many hosts",
         }
     }
 }
@@ -108,34 +90,55 @@ impl Ability {
 pub(super) struct Weights {
     pub(super) precedent: Precedent,
     pub(super) importance: Importance,
-    /// `None` between unrelated hosts, and for an actor under suspicion.
     pub(super) relation: Option<Relation>,
 }
 
-const fn lower(severity: Severity) -> Option<Severity> {
-    match severity {
-        High => Some(Medium),
-        Medium => Some(Low),
-        _ => None,
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Grade {
+    Weak,
+    /// A question, which a precedent or a relation makes weak.
+    Unusual,
+    /// It stays a question with one of those. It has a harmless twin, so it never pages alone.
+    Serious,
+    Decisive,
+}
+
+impl Grade {
+    const fn lower(self) -> Option<Self> {
+        match self {
+            Serious | Decisive => Some(Unusual),
+            Unusual => Some(Weak),
+            Weak => None,
+        }
+    }
+
+    /// Without paths, before apply version 7, two questions would not page. A serious act is therefore high there.
+    pub(super) const fn severity(self, has_paths: bool) -> Severity {
+        match self {
+            Weak => Severity::Low,
+            Unusual => Severity::Medium,
+            Serious if has_paths => Severity::Medium,
+            Serious | Decisive => Severity::High,
+        }
     }
 }
 
-pub(super) fn severity(concern: &Concern, weights: Weights) -> Option<Severity> {
+pub(super) fn grade(concern: &Concern, weights: Weights) -> Option<Grade> {
     let full = match weights.importance {
         Importance::Ordinary => concern.ordinary,
-        Importance::Supporting => concern.protected.min(Medium).max(concern.ordinary),
+        Importance::Supporting => concern.protected.min(Unusual).max(concern.ordinary),
         Importance::Protected => concern.protected,
     };
     let unrelated = match weights.precedent {
-        Precedent::SameTarget | Precedent::SameKindOfTarget | Precedent::Common => return None,
-        Precedent::Shared | Precedent::Similar | Precedent::Unknown => lower(full)?,
+        Precedent::SameKindOfTarget => return None,
+        Precedent::Shared | Precedent::Similar | Precedent::Unknown => full.lower()?,
         Precedent::None => full,
     };
     match weights.relation {
         None => Some(unrelated),
-        Some(Negotiated | UsualTool) => None,
-        Some(Vendor | UpdateServer | OwnAdministrator) => Some(Low),
-        Some(_) => lower(unrelated).or(Some(Low)),
+        Some(Negotiated) => None,
+        Some(Listed | Vendor | OwnAdministrator) => Some(Weak),
+        Some(_) => unrelated.lower().or(Some(Weak)),
     }
 }
 
@@ -166,8 +169,7 @@ pub(super) enum Stake {
     ProtectedTarget,
     /// The same, or any target unless two people's computers meet briefly.
     AnyServer,
-    /// Other servers get new agents and cloud services all the time.
-    MedicalActor,
+    /// The target is on the internet.
     ProtectedActor,
 }
 
@@ -228,9 +230,9 @@ pub(super) struct Concern {
     /// The words of a step, up to its target. Empty if it has none.
     pub(super) action: &'static str,
     pub(super) can: Ability,
-    /// The severity without any precedent or relation.
-    ordinary: Severity,
-    protected: Severity,
+    /// The grade without any precedent or relation.
+    ordinary: Grade,
+    protected: Grade,
     pub(super) stake: Stake,
     /// `None` if its first time matters.
     pub(super) amount: Option<Amount>,
@@ -248,7 +250,7 @@ pub(super) struct Concern {
 impl Concern {
     /// Whether its target is on the internet.
     pub(super) const fn is_outbound(&self) -> bool {
-        matches!(self.stake, Stake::MedicalActor | Stake::ProtectedActor)
+        matches!(self.stake, Stake::ProtectedActor)
     }
 }
 
@@ -257,8 +259,8 @@ const INTERNAL: Concern = Concern {
     rule: "",
     action: "",
     can: Prepare,
-    ordinary: Medium,
-    protected: Medium,
+    ordinary: Unusual,
+    protected: Unusual,
     stake: Stake::ProtectedTarget,
     amount: None,
     common_with: CommonWith::Nobody,
@@ -266,13 +268,13 @@ const INTERNAL: Concern = Concern {
     newcomer: Newcomer::Neither,
     rollout: Rollout::Nobody,
     first_day: FirstDay::Nobody,
-    relations: &[Installed],
+    relations: &[],
     roles: &[],
 };
 
 const OUTBOUND: Concern = Concern {
-    protected: High,
-    stake: Stake::MedicalActor,
+    protected: Serious,
+    stake: Stake::ProtectedActor,
     common_with: CommonWith::Anyone(2),
     rollout: Rollout::Fleet,
     first_day: FirstDay::Protected,
@@ -280,8 +282,8 @@ const OUTBOUND: Concern = Concern {
     ..INTERNAL
 };
 
-/// An act that is high on any target.
-const GRAVE: Concern = Concern { ordinary: High, protected: High, ..INTERNAL };
+const SERIOUS: Concern = Concern { ordinary: Serious, protected: Serious, ..INTERNAL };
+const DECISIVE: Concern = Concern { ordinary: Decisive, protected: Decisive, ..INTERNAL };
 
 const fn above(floor: [u64; 2], unit: Unit) -> Option<Amount> {
     Some(Amount { floor, unit })
@@ -328,31 +330,22 @@ pub(super) const FIRST_ACCESS: Concern = Concern {
     rule: "first-access",
     action: "used an unfamiliar service on",
     can: Connect,
-    ordinary: Low,
+    ordinary: Weak,
     stake: Stake::AnyServer,
     common_with: CommonWith::Site(3),
     analogy: Analogy::SameProtocol,
     newcomer: Newcomer::Device,
     rollout: Rollout::Site,
-    relations: &[
-        Negotiated,
-        Need,
-        OwnServer,
-        Vendor,
-        UpdateServer,
-        OwnAdministrator,
-        Administrator,
-        Installed,
-    ],
+    relations: &[Negotiated, Listed, Need, OwnServer, Vendor, OwnAdministrator],
     roles: &[Scanner, Monitoring],
     ..INTERNAL
 };
 /// A medical device that calls the shares of several new hosts spreads a worm.
 pub(super) const WORM_ACCESS: Concern =
-    Concern { can: Prepare, ordinary: High, protected: High, ..FIRST_ACCESS };
+    Concern { can: Prepare, ordinary: Decisive, protected: Decisive, ..FIRST_ACCESS };
 pub(super) const NEW_SERVICE: Concern = Concern {
     rule: "new-service",
-    ordinary: Medium,
+    ordinary: Unusual,
     common_with: CommonWith::Peers(1),
     rollout: Rollout::Model,
     roles: &[],
@@ -361,109 +354,96 @@ pub(super) const NEW_SERVICE: Concern = Concern {
 pub(super) const NEW_PEER: Concern = Concern {
     rule: "new-outside-peer",
     can: Connect,
-    protected: Medium,
+    protected: Unusual,
     common_with: CommonWith::Peers(1),
     newcomer: Newcomer::Device,
     first_day: FirstDay::Nobody,
     ..OUTBOUND
 };
 /// Other kinds of host use the destination, or the device uses its neighbours.
-pub(super) const FAMILIAR_PEER: Concern = Concern { ordinary: Low, protected: Low, ..NEW_PEER };
+pub(super) const FAMILIAR_PEER: Concern = Concern { ordinary: Weak, protected: Weak, ..NEW_PEER };
 
 pub(super) const INBOUND: Concern =
     Concern { rule: "inbound-access", action: "connected from the internet to", ..INTERNAL };
-pub(super) const INBOUND_SESSION: Concern = Concern { can: RunCode, protected: High, ..INBOUND };
+pub(super) const INBOUND_SESSION: Concern = Concern { can: RunCode, protected: Serious, ..INBOUND };
 
 pub(super) const REMOTE_SESSION: Concern = Concern {
     rule: "remote-administration",
     action: "opened a remote session on",
     can: RunCode,
-    ordinary: Low,
-    protected: High,
+    ordinary: Weak,
+    protected: Serious,
     analogy: Analogy::AnyTool,
     newcomer: Newcomer::Target,
-    relations: &[UsualTool, Vendor, Administrator, Installed, Engineer],
+    relations: &[Listed, Vendor],
     roles: &[Scanner],
     ..INTERNAL
 };
-pub(super) const REMOTE_EXECUTION: Concern = Concern {
-    action: "ran commands on",
-    ordinary: Medium,
-    relations: &[UsualTool, Vendor, UpdateServer, Administrator, Installed, NewServer],
-    ..REMOTE_SESSION
-};
-pub(super) const ADMIN_SHARE: Concern = Concern {
-    action: "used an admin share on",
-    relations: &[UsualTool, Vendor, UpdateServer, Administrator, Installed, NewServer, Engineer],
-    ..REMOTE_EXECUTION
-};
+pub(super) const REMOTE_EXECUTION: Concern =
+    Concern { action: "ran commands on", ordinary: Unusual, protected: Decisive, ..REMOTE_SESSION };
+pub(super) const ADMIN_SHARE: Concern =
+    Concern { action: "used an admin share on", ..REMOTE_EXECUTION };
+/// Engineers and migrations copy files this way. On a domain controller or on many hosts, it counts as code.
+pub(super) const SINGLE_SHARE: Concern = Concern { protected: Serious, ..ADMIN_SHARE };
 
+/// `sweeps` lowers a scan that has a harmless twin, as `apply` does a sensor's signal.
 pub(super) const HOST_SCAN: Concern = Concern {
     rule: "host-scan",
     first_day: FirstDay::Anyone,
-    relations: &[Poller, Installed],
+    relations: &[Listed],
     roles: &[Scanner, Monitoring],
-    ..GRAVE
+    ..DECISIVE
 };
-/// A printer's driver or a technician looks for devices in one subnet.
-pub(super) const DEVICE_SEARCH: Concern =
-    Concern { ordinary: Medium, protected: Medium, ..HOST_SCAN };
 pub(super) const PORT_SCAN: Concern =
     Concern { rule: "port-scan", action: "scanned the ports of", roles: &[Scanner], ..HOST_SCAN };
-/// No relation explains it.
-pub(super) const DEVICE_HOST_SCAN: Concern = Concern { relations: &[], ..HOST_SCAN };
-pub(super) const DEVICE_PORT_SCAN: Concern = Concern { relations: &[], ..PORT_SCAN };
 
 pub(super) const SPRAYING: Concern = Concern {
     rule: "password-attack",
     action: "tried passwords on",
     amount: above([1, UNUSED], LOGONS),
     first_day: FirstDay::Anyone,
-    relations: &[],
     roles: &[Scanner],
-    ..GRAVE
+    ..DECISIVE
 };
 /// Fewer failures for one account may be a saved password that is out of date.
 pub(super) const FEW_GUESSES: Concern =
-    Concern { ordinary: Medium, protected: Medium, relations: &[Installed], ..SPRAYING };
+    Concern { ordinary: Unusual, protected: Unusual, ..SPRAYING };
 /// SSH and RDP hide whether a logon failed, so the short connections are counted.
 pub(super) const SESSION_GUESSES: Concern = Concern {
-    ordinary: Medium,
+    ordinary: Unusual,
+    protected: Serious,
     amount: above([20, UNUSED], CONNECTIONS),
     first_day: FirstDay::Nobody,
-    relations: &[Administrator, OwnServer, Installed],
+    relations: &[OwnServer],
     ..SPRAYING
 };
 pub(super) const POISONING: Concern = Concern {
     rule: "name-spoofing",
     common_with: CommonWith::Site(1),
     first_day: FirstDay::Anyone,
-    relations: &[],
-    ..GRAVE
+    ..DECISIVE
 };
 pub(super) const REPLICATION: Concern = Concern {
     rule: "directory-replication",
     action: "replicated the directory of",
     can: TakeData,
-    relations: &[Installed, NewServer],
-    ..GRAVE
+    ..DECISIVE
 };
 pub(super) const WEAK_TICKETS_MIN: u64 = 5;
 pub(super) const TICKETS: Concern = Concern {
     rule: "ticket-harvesting",
     action: "collected many service tickets from",
     amount: above([20, WEAK_TICKETS_MIN], SERVICES),
-    relations: &[Administrator, Installed],
     roles: &[Scanner],
     ..INTERNAL
 };
 /// Their passwords can be cracked offline.
-pub(super) const WEAK_TICKETS: Concern = Concern { ordinary: High, protected: High, ..TICKETS };
+pub(super) const WEAK_TICKETS: Concern =
+    Concern { ordinary: Decisive, protected: Decisive, ..TICKETS };
 pub(super) const LISTING: Concern = Concern {
     rule: "directory-listing",
     action: "listed much of the directory of",
     amount: above([500, 500], ENTRIES),
-    relations: &[Administrator, Installed, NewServer],
     ..TICKETS
 };
 pub(super) const LISTING_BYTES: Concern =
@@ -473,30 +453,25 @@ pub(super) const TRANSFER: Concern = Concern {
     rule: "unusual-transfer",
     action: "moved much data with",
     can: TakeData,
-    ordinary: Low,
+    ordinary: Weak,
     amount: above([50 * MB, 50 * MB], BYTES),
     analogy: Analogy::SameKind,
     newcomer: Newcomer::Device,
-    relations: &[
-        Vendor,
-        UpdateServer,
-        OwnAdministrator,
-        OwnServer,
-        Administrator,
-        Installed,
-        NewServer,
-    ],
+    relations: &[Vendor, OwnAdministrator, OwnServer],
     ..INTERNAL
 };
-/// Updates come from an update server, or over plain HTTP from a server that holds no records.
-pub(super) const DOWNLOAD: Concern = Concern { protected: Low, ..TRANSFER };
+/// The actor sends the data.
+pub(super) const DELIVERY: Concern =
+    Concern { relations: &[Listed, Vendor, OwnAdministrator, OwnServer], ..TRANSFER };
+/// Updates come from a listed server, or over plain HTTP from a server that holds no records.
+pub(super) const DOWNLOAD: Concern = Concern { protected: Weak, ..TRANSFER };
 pub(super) const FLOOD: Concern = Concern {
     rule: "connection-flood",
     action: "opened far more connections than usual to",
     can: Disrupt,
     amount: above([300, UNUSED], CONNECTIONS),
     analogy: Analogy::AnyTarget,
-    relations: &[OwnServer, Installed],
+    relations: &[OwnServer],
     roles: &[Scanner, Monitoring, Proxy],
     ..TRANSFER
 };
@@ -506,18 +481,21 @@ pub(super) const FILE_CHANGES: Concern = Concern {
     rule: "mass-file-change",
     action: "changed many files on",
     can: ChangeFiles,
-    ordinary: Low,
+    ordinary: Weak,
     amount: above(FILE_CHANGES_MIN, FILES),
-    relations: &[OwnAdministrator, OwnServer, Administrator, Installed, NewServer],
+    relations: &[OwnAdministrator, OwnServer],
     ..INTERNAL
 };
+/// The actor has also used an admin share there.
+pub(super) const INSTALLING: Concern =
+    Concern { relations: &[Listed, OwnAdministrator, OwnServer], ..FILE_CHANGES };
 pub(super) const MOVING: Concern =
-    Concern { action: "moved many files between shares of", protected: Low, ..FILE_CHANGES };
+    Concern { action: "moved many files between shares of", protected: Weak, ..FILE_CHANGES };
 pub(super) const REWRITTEN_MIN: u64 = 100;
 pub(super) const REWRITING: Concern = Concern {
     action: "rewrote many files on",
-    ordinary: High,
-    protected: High,
+    ordinary: Decisive,
+    protected: Decisive,
     amount: above([REWRITTEN_MIN; 2], FILES),
     first_day: FirstDay::Anyone,
     relations: &[],
@@ -526,26 +504,27 @@ pub(super) const REWRITING: Concern = Concern {
 /// The new files begin like documents or images, which encrypted ones rarely do.
 pub(super) const CONVERTING: Concern = Concern {
     action: "converted many files on",
-    ordinary: Low,
-    protected: Medium,
+    ordinary: Weak,
+    protected: Unusual,
     relations: FILE_CHANGES.relations,
     ..REWRITING
 };
 pub(super) const FIRST_WRITE: Concern = Concern {
     rule: "first-write",
     action: "changed files on a share of",
-    protected: Medium,
+    protected: Unusual,
     amount: None,
     common_with: CommonWith::Site(2),
     analogy: Analogy::AnyTool,
     newcomer: Newcomer::Device,
     rollout: Rollout::Site,
-    ..FILE_CHANGES
+    ..INSTALLING
 };
 /// By a person's computer or another usual client of a file server.
-pub(super) const CLIENT_WRITE: Concern = Concern { protected: Low, ..FIRST_WRITE };
-/// On a medical host, or by a stranger that mostly deletes.
-pub(super) const GRAVE_WRITE: Concern = Concern { protected: High, ..FIRST_WRITE };
+pub(super) const CLIENT_WRITE: Concern = Concern { protected: Weak, ..FIRST_WRITE };
+pub(super) const MEDICAL_WRITE: Concern = Concern { protected: Decisive, ..FIRST_WRITE };
+/// By a stranger that mostly deletes.
+pub(super) const DELETING: Concern = Concern { relations: FILE_CHANGES.relations, ..MEDICAL_WRITE };
 /// Every member of the domain runs the scripts on a controller's share.
 pub(super) const SCRIPT_WRITE: Concern = Concern {
     can: RunCode,
@@ -553,8 +532,8 @@ pub(super) const SCRIPT_WRITE: Concern = Concern {
     common_with: CommonWith::Nobody,
     newcomer: Newcomer::Neither,
     rollout: Rollout::Nobody,
-    relations: &[OwnAdministrator, Administrator, Installed, NewServer],
-    ..GRAVE_WRITE
+    relations: &[OwnAdministrator],
+    ..DELETING
 };
 
 pub(super) const HARVESTING: Concern = Concern {
@@ -562,12 +541,11 @@ pub(super) const HARVESTING: Concern = Concern {
     action: "harvested studies from",
     can: TakeData,
     amount: above([300, 30], STUDIES),
-    relations: &[Installed, NewServer],
-    ..GRAVE
+    ..SERIOUS
 };
 /// By a client that has called the archive before, and by one that calls it on many days.
 pub(super) const HARVESTING_KNOWN: Concern =
-    Concern { ordinary: Medium, protected: Medium, ..HARVESTING };
+    Concern { ordinary: Unusual, protected: Unusual, ..HARVESTING };
 pub(super) const HARVESTING_REGULAR: Concern =
     Concern { amount: above([2_000, 200], STUDIES), ..HARVESTING_KNOWN };
 pub(super) const FHIR_HARVESTING: Concern = Concern {
@@ -577,20 +555,15 @@ pub(super) const FHIR_HARVESTING: Concern = Concern {
     ..HARVESTING
 };
 /// By a server that has used the FHIR server before.
-pub(super) const FHIR_HARVESTING_KNOWN: Concern = Concern {
-    ordinary: Medium,
-    protected: Medium,
-    relations: &[OwnServer, Installed],
-    ..FHIR_HARVESTING
-};
+pub(super) const FHIR_HARVESTING_KNOWN: Concern =
+    Concern { ordinary: Unusual, protected: Unusual, relations: &[OwnServer], ..FHIR_HARVESTING };
 pub(super) const FORGED_HL7: Concern = Concern {
     rule: "hl7-impersonation",
     action: "forged HL7 messages to",
     can: ChangeFiles,
-    relations: &[Installed, NewServer],
-    ..GRAVE
+    ..DECISIVE
 };
-pub(super) const STANDBY_HL7: Concern = Concern { ordinary: Low, protected: Low, ..FORGED_HL7 };
+pub(super) const STANDBY_HL7: Concern = Concern { ordinary: Weak, protected: Weak, ..FORGED_HL7 };
 
 pub(super) const BEACON: Concern = Concern {
     rule: "beacon",
@@ -599,18 +572,21 @@ pub(super) const BEACON: Concern = Concern {
     ..OUTBOUND
 };
 /// A person's computer polls a page for as long as a meeting lasts.
-pub(super) const MEETING: Concern = Concern { ordinary: Low, protected: Low, ..BEACON };
-/// New software calls a name.
-pub(super) const NAMELESS_BEACON: Concern = Concern { stake: Stake::ProtectedActor, ..BEACON };
+pub(super) const MEETING: Concern = Concern { ordinary: Weak, protected: Weak, ..BEACON };
 /// Devices call their makers, and one without a history cannot be told from one that always has.
-pub(super) const MAKER_CALL: Concern = Concern { protected: Medium, ..BEACON };
-pub(super) const TUNNEL: Concern =
-    Concern { rule: "dns-tunnel", action: "tunnelled through DNS to", can: TakeData, ..OUTBOUND };
+pub(super) const MAKER_CALL: Concern = Concern { protected: Unusual, ..BEACON };
+pub(super) const TUNNEL: Concern = Concern {
+    rule: "dns-tunnel",
+    action: "tunnelled through DNS to",
+    can: TakeData,
+    ordinary: Decisive,
+    protected: Decisive,
+    ..OUTBOUND
+};
 pub(super) const TOOL: Concern = Concern {
     rule: "remote-control-tool",
     action: "opened remote control to",
     can: RunCode,
-    stake: Stake::ProtectedActor,
     common_with: CommonWith::Peers(1),
     ..OUTBOUND
 };
@@ -626,9 +602,7 @@ pub(super) const UPLOAD: Concern = Concern {
 };
 /// More of the same, by a server.
 pub(super) const USUAL_UPLOAD: Concern =
-    Concern { protected: Medium, relations: &[UsualReceiver, Installed], ..UPLOAD };
-/// By a server that holds what an attacker wants.
-pub(super) const STORE_UPLOAD: Concern = Concern { stake: Stake::ProtectedActor, ..UPLOAD };
+    Concern { protected: Unusual, relations: &[UsualReceiver], ..UPLOAD };
 pub(super) const COMPUTER_UPLOAD: Concern =
     Concern { amount: above([500 * MB, UNUSED], BYTES), ..UPLOAD };
 
@@ -640,22 +614,18 @@ pub(super) const VOLUME: Concern = Concern {
     // About a CT study.
     amount: above([50 * MB, UNUSED], SENT),
     first_day: FirstDay::Anyone,
-    relations: &[Vendor, OwnAdministrator, OwnServer, UsualReceiver, Installed],
+    relations: &[Vendor, OwnAdministrator, OwnServer, UsualReceiver],
     ..INTERNAL
 };
 pub(super) const INTERNET_BYTES_MIN: u64 = 10 * MB;
 pub(super) const INTERNET_VOLUME: Concern = Concern {
-    protected: High,
-    stake: Stake::MedicalActor,
+    protected: Serious,
+    stake: Stake::ProtectedActor,
     amount: above([INTERNET_BYTES_MIN, UNUSED], SENT),
     ..VOLUME
 };
-pub(super) const BULK_DICOM: Concern = Concern {
-    rule: "bulk-dicom-transfer",
-    action: "sent many images to",
-    relations: &[Installed],
-    ..VOLUME
-};
+pub(super) const BULK_DICOM: Concern =
+    Concern { rule: "bulk-dicom-transfer", action: "sent many images to", ..VOLUME };
 /// Studies are patient data, whoever sends them.
 pub(super) const INTERNET_DICOM: Concern =
-    Concern { ordinary: High, protected: High, stake: Stake::MedicalActor, ..BULK_DICOM };
+    Concern { ordinary: Serious, protected: Serious, stake: Stake::ProtectedActor, ..BULK_DICOM };

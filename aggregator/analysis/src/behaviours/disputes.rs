@@ -1,22 +1,22 @@
 //! The acts that are no precedent: those with an open finding above low, or with the verdict of a true positive.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::HashMap;
 use std::ops::{Deref, RangeInclusive};
 use std::time::Duration;
 
-use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::correlate::catalogue::{self, Tactic};
+use wardmesh_domain::correlate::catalogue;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::expectations::{TARGET, TARGET_SEPARATOR};
 use wardmesh_domain::state::detection::finding_devices::Role;
 use wardmesh_domain::state::detection::findings::{Finding, Severity};
 use wardmesh_domain::state::detection::handling::Verdict;
-use wardmesh_domain::state::detection::steps::RELATION;
 
 use super::acts::{Object, Topic, destination, lower};
-use super::concerns::{NEW_PEER, NEW_SERVICE};
+use super::concerns::{BULK_DICOM, NEW_PEER, NEW_SERVICE, VOLUME};
 use super::hosts::hash;
+use super::late_classes::Outdated;
 use crate::findings::{began, traffic};
 use crate::flows::Host;
 
@@ -66,42 +66,10 @@ impl Subject {
     }
 }
 
-/// A host with an open finding above low, or one that an intruder has entered.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Accused {
-    pub(super) site: SiteId,
-    pub(super) last_seen: Timestamp,
-    pub(super) distrust: Distrust,
-}
-
-/// How far a host's findings that no relation explains count against its other acts.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Distrust {
-    #[default]
-    None,
-    /// It has a medium one, so it makes no changes.
-    Doubtful,
-    /// It has a high one, so no relation excuses it.
-    Suspect,
-}
-
-impl Distrust {
-    pub(super) fn of(severity: Severity, detail: &BTreeMap<String, String>) -> Self {
-        match severity {
-            _ if detail.contains_key(RELATION) => Self::None,
-            Severity::Informational | Severity::Low => Self::None,
-            Severity::Medium => Self::Doubtful,
-            Severity::High | Severity::Critical => Self::Suspect,
-        }
-    }
-}
-
 #[derive(Clone, Debug, Default)]
 pub(super) struct Disputes {
     acts: HashMap<(DeviceId, Subject), RangeInclusive<Timestamp>>,
-    pub(super) accused: HashMap<DeviceId, Accused>,
-    /// The hosts that act in an open incident or that it has reached, other than by a scan or a related act.
-    pub(super) in_incident: HashSet<DeviceId>,
+    pub(super) outdated: Vec<Outdated>,
 }
 
 fn is_open(state: &State, finding: &Finding) -> bool {
@@ -116,15 +84,12 @@ fn is_confirmed(state: &State, finding: &Finding) -> bool {
             == Some(Verdict::TruePositive)
 }
 
-fn targets(state: &State, finding: &Finding) -> impl Iterator<Item = DeviceId> {
+fn subjects(state: &State, finding: &Finding) -> Vec<Subject> {
     let reached = state.members_of(finding, Role::Reached).into_keys();
     let peer = traffic(state, finding).peer.and_then(|peer| peer.device);
-    reached.chain(peer.map(|id| state.whole_of(id)))
-}
-
-fn subjects(state: &State, finding: &Finding) -> Vec<Subject> {
-    let devices = targets(state, finding).map(Subject::device);
-    match finding.detail.get(TARGET) {
+    let devices = reached.chain(peer.map(|id| state.whole_of(id))).map(Subject::device);
+    let is_of_sender = [VOLUME.rule, BULK_DICOM.rule].contains(&finding.rule.as_str());
+    match finding.detail.get(TARGET).filter(|_| !is_of_sender) {
         Some(all) => {
             let named = all.split(TARGET_SEPARATOR).map(|text| Subject::named(state, text));
             devices.chain(named).collect()
@@ -161,9 +126,9 @@ impl Disputes {
         if [NEW_SERVICE.rule, NEW_PEER.rule].contains(&finding.rule.as_str()) {
             return self.add_novelties(state, finding);
         }
-        let Some(tactic) = catalogue::find(&finding.rule).and_then(|rule| rule.tactic()) else {
+        if catalogue::find(&finding.rule).and_then(|rule| rule.tactic()).is_none() {
             return;
-        };
+        }
         let is_open = is_open(state, finding);
         let period =
             began(finding).minus(SLACK)..=if is_open { FOREVER } else { finding.last_seen };
@@ -173,29 +138,9 @@ impl Disputes {
         for host in actor.map_or_else(|| state.devices_of(finding), |id| vec![id]) {
             subjects.iter().for_each(|subject| self.extend(host, *subject, period.clone()));
         }
-        if !is_open {
-            return;
+        if is_open {
+            self.outdated.extend(Outdated::of(state, finding));
         }
-        let distrust = Distrust::of(finding.severity, &finding.detail);
-        actor.into_iter().for_each(|id| self.accuse(id, finding, distrust));
-        let incident = state.incident_of(finding).filter(|one| state.status_of(one).is_pending());
-        if incident.is_some() && distrust > Distrust::None {
-            self.in_incident.extend(actor);
-            self.in_incident
-                .extend(targets(state, finding).filter(|_| tactic != Tactic::Discovery));
-        }
-        let is_entry = matches!(tactic, Tactic::InitialAccess | Tactic::LateralMovement);
-        if is_entry && distrust == Distrust::Suspect {
-            targets(state, finding).for_each(|id| self.accuse(id, finding, distrust));
-        }
-    }
-
-    fn accuse(&mut self, host: DeviceId, finding: &Finding, distrust: Distrust) {
-        let Some(site) = finding.sites.first() else { return };
-        let new = Accused { site: site.clone(), last_seen: finding.last_seen, distrust };
-        let accused = self.accused.entry(host).or_insert(new);
-        accused.last_seen = accused.last_seen.max(finding.last_seen);
-        accused.distrust = accused.distrust.max(distrust);
     }
 
     /// A finding for a whole site keeps only each device's latest novelty, with the time at which that began.
@@ -229,9 +174,5 @@ impl Disputes {
 
     pub(super) fn covers(&self, host: DeviceId, subject: Subject, at: Timestamp) -> bool {
         self.period(host, || subject).is_some_and(|period| period.contains(&at))
-    }
-
-    pub(super) fn distrust(&self, host: DeviceId) -> Distrust {
-        self.accused.get(&host).map_or(Distrust::None, |one| one.distrust)
     }
 }

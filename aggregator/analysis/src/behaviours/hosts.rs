@@ -131,6 +131,10 @@ impl Hosts {
         }
     }
 
+    pub(super) fn forget(&mut self, id: DeviceId) {
+        self.known.values_mut().for_each(|hosts| _ = hosts.remove(&id));
+    }
+
     /// A device that was looked up recently.
     pub(super) fn known(&self, site: &SiteId, id: DeviceId) -> Option<Host> {
         self.known.get(site)?.get(&id).copied()

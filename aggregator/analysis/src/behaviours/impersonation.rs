@@ -115,6 +115,6 @@ impl Case<'_> {
             (TARGET.to_owned(), mac.clone()),
             ("began".to_owned(), used.recent.first.to_string()),
         ]);
-        (!self.is_excused((RULE, &[]), &mac, at)).then_some(alert)
+        (!self.is_excused((RULE, &[]), &mac, (Severity::High, at))).then_some(alert)
     }
 }

@@ -1,19 +1,23 @@
 //! Lateral movement and credentials: the administration of a host, password attacks and name poisoning.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use wardmesh_domain::state::detection::alerts::Alert;
 use wardmesh_domain::state::detection::expectations::TARGET;
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_store::rollups::DAY;
 
-use super::acts::{Object, Topic};
+use super::acts::{Object, SHARE, Topic};
 use super::baseline::{ANY_TOOL, Among, Key};
 use super::case::Case;
 use super::concerns::{
-    ADMIN_SHARE, Concern, FEW_GUESSES, POISONING, REMOTE_EXECUTION, REMOTE_SESSION,
-    SESSION_GUESSES, SPRAYING,
+    ADMIN_SHARE, Concern, FEW_GUESSES, Grade, POISONING, REMOTE_EXECUTION, REMOTE_SESSION,
+    Relation, SESSION_GUESSES, SINGLE_SHARE, SPRAYING,
 };
+use super::roles::Role;
 use super::statements::{Report, Statement, amount, some, span};
-use super::weighing::Verdict;
+use super::weighing::{Deed, SPREAD_MIN, Verdict};
 use crate::flows::Host;
 
 /// From this many failures on, guessing is as grave as spraying.
@@ -21,6 +25,9 @@ const GUESSES_MIN: u64 = 500;
 
 /// New names that make a host a poisoner. A cluster node takes over names that are known.
 const NAMES_MIN: usize = 3;
+
+/// A session with an open finding counts beside later ones for this long.
+const SESSIONS_WITHIN: Duration = DAY.saturating_mul(7);
 
 /// A means of administering a host.
 struct Tool {
@@ -52,7 +59,7 @@ fn tool(topic: Topic) -> Option<&'static Tool> {
 pub(super) fn gravest<'a, 'b>(verdicts: &'a [Verdict<'b>]) -> Option<&'a Verdict<'b>> {
     verdicts.iter().max_by_key(|one| {
         let last = one.deed.used.latest.counts.last;
-        (one.severity, one.harm.is_some(), one.relation.is_none(), rank(one.deed.topic), last)
+        (one.grade, one.harm.is_some(), one.relation.is_none(), rank(one.deed.topic), last)
     })
 }
 
@@ -67,26 +74,48 @@ impl Case<'_> {
         }
     }
 
-    pub(super) fn administration(&self) -> Option<Alert> {
-        let own = Object::Host(Host::Device(self.host.id));
-        let deeds = self.deeds(
-            |topic| matches!(topic, Topic::Administers(_)),
-            |topic, object, _| {
-                let is_other_device =
-                    matches!(object, Object::Host(Host::Device(_))) && *object != own;
-                Some(tool(topic).filter(|_| is_other_device)?.concern)
-            },
-        );
+    /// A listed host's jobs have a finding of their own, so that no path follows them.
+    pub(super) fn administration(&self) -> Vec<Alert> {
+        let mut deeds = Vec::new();
+        for (topic, uses) in &self.history.uses {
+            let Some(tool) = tool(*topic) else { continue };
+            let current = uses.iter().filter(|(object, used)| {
+                let is_open = used.is_disputed()
+                    && self.now.since(used.latest.counts.last) <= SESSIONS_WITHIN;
+                matches!(object, Object::Host(Host::Device(id)) if *id != self.host.id)
+                    && (used.recent.flows > 0 || is_open)
+            });
+            let is_few = current.clone().count() < SPREAD_MIN;
+            deeds.extend(current.map(|(object, used)| {
+                let is_controller =
+                    self.responder(used).is_some_and(|(_, role)| role == Role::DomainController);
+                let concern = if *topic == SHARE && is_few && !is_controller {
+                    &SINGLE_SHARE
+                } else {
+                    tool.concern
+                };
+                Deed::new(concern, *topic, object, used, self.since)
+            }));
+        }
         let mut verdicts = self.weigh(deeds);
         verdicts.retain(|one| self.stands(one, &one.deed.object.to_string()));
-        let main = gravest(&verdicts)?;
+        let (jobs, others): (Vec<_>, Vec<_>) =
+            verdicts.into_iter().partition(|one| one.relation == Some(Relation::Listed));
+        self.sessions(Some("its jobs"), &jobs)
+            .into_iter()
+            .chain(self.sessions(None, &others))
+            .collect()
+    }
+
+    fn sessions(&self, subject: Option<&str>, verdicts: &[Verdict<'_>]) -> Option<Alert> {
+        let main = gravest(verdicts)?;
         let tools =
             || verdicts.iter().filter_map(|one| Some((tool(one.deed.topic)?, one.deed.used)));
         let report = Report {
             did: format!(
                 "used {} on {} for the first time",
                 some(BTreeSet::from_iter(tools().map(|(tool, _)| tool.name))),
-                self.targets(main, &verdicts)
+                self.targets(main, verdicts)
             ),
             evidence: some(tools().map(|(tool, used)| {
                 format!(
@@ -98,7 +127,24 @@ impl Case<'_> {
             })),
             techniques: tools().map(|(tool, _)| tool.technique).collect(),
         };
-        let mut alert = self.alert_of(None, main, &verdicts, &report);
+        let mut alert = self.alert_of(subject, main, verdicts, &report);
+        let others = || verdicts.iter().filter(|one| one.deed.object != main.deed.object);
+        let pool = self.state.vpn_pool(
+            self.tenant,
+            &self.history.site,
+            main.deed.used.latest.initiator.ip,
+        );
+        if main.grade == Grade::Serious
+            && main.harm.is_some()
+            && others().any(|one| one.relation.is_none())
+        {
+            alert.severity = Severity::High;
+        } else if let Some(pool) =
+            pool.filter(|_| alert.severity < Severity::High && others().next().is_none())
+        {
+            // A person at home has another address each day.
+            alert.key.key = format!("{pool} to {}", main.deed.object);
+        }
         let administrators = Key::new(ANY_TOOL, main.deed.object, Among::Site(&self.history.site));
         let usual = some(self.baseline.usual(administrators, self.now).map(|user| user.ip));
         if let Some(normal) = alert.detail.get_mut("normal").filter(|_| !usual.is_empty()) {

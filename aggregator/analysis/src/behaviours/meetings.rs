@@ -7,7 +7,7 @@ use wardmesh_common::net::Transport;
 
 use super::acts::{Object, Topic};
 use super::case::Case;
-use super::disputes::Distrust;
+use super::concerns::Grade;
 use super::history::Use;
 use super::weighing::Verdict;
 
@@ -41,13 +41,13 @@ impl Case<'_> {
     }
 
     /// Whether a person's calls have neither outlasted a meeting nor returned on another day.
-    pub(super) fn is_meeting(&self, object: &Object<'static>, used: &Use) -> bool {
+    pub(super) fn is_meeting(&self, object: &Object<'static>, used: &Use, has_alarm: bool) -> bool {
         let span = used.latest.counts.last.since(used.first);
         let busy_hours = used.hours.count_ones();
         let has_pauses =
             busy_hours <= MEETING_HOURS_MAX && Duration::from_hours(busy_hours.into()) < span;
         // A page has a name. Without media, it may be an implant's first hour if the host does something else.
-        let is_page = object.name().is_some() && self.distrust == Distrust::None;
+        let is_page = object.name().is_some() && !has_alarm;
         let is_personal = !self.role.is_protected() && !self.host.has_purpose();
         // People also join calls at a reading station.
         (span <= MEETING_MAX || span <= WORKING_DAY && has_pauses)
@@ -61,7 +61,7 @@ impl Case<'_> {
         let is_first = (rank(whole), whole.deed.object) < (rank(part), part.deed.object);
         is_first
             && !self.role.is_protected()
-            && (is_media(part.deed.used) || self.is_meeting(part.deed.object, part.deed.used))
+            && (is_media(part.deed.used) || part.grade == Grade::Weak)
             && whole.severity >= part.severity
             && begin_together(part.deed.used, whole.deed.used)
     }

@@ -32,12 +32,13 @@ use wardmesh_domain::uses::{Uses, fellow_machines};
 use wardmesh_store::rollups::{DAY, End, Grain, HOUR, Query, Rollups, Row, floor};
 
 use self::answers::Answers;
-use self::baseline::{Baseline, NEW_FOR};
+use self::baseline::Baseline;
 use self::case::Case;
 use self::disputes::Disputes;
 use self::habits::Habits;
 use self::history::History;
 use self::hosts::Hosts;
+use self::late_classes::LateClasses;
 use self::sessions::RemoteAccess;
 use self::silence::Pulses;
 use self::sweeps::Attempts;
@@ -46,6 +47,7 @@ use crate::summary::DeviceSummary;
 
 mod access;
 mod acts;
+mod administrators;
 mod answers;
 mod baseline;
 mod case;
@@ -57,6 +59,7 @@ mod habits;
 mod history;
 mod hosts;
 mod impersonation;
+mod late_classes;
 mod lateral;
 mod meetings;
 mod novelties;
@@ -76,7 +79,6 @@ mod sweeps;
 #[cfg(test)]
 mod tests;
 mod tools;
-mod visits;
 mod volumes;
 mod weighing;
 
@@ -136,6 +138,9 @@ struct Fleet {
     volumes: Volumes,
     remote_access: RemoteAccess,
     held: relays::Held,
+    late_classes: LateClasses,
+    /// The sites whose administration hosts were looked for.
+    proposed: BTreeSet<SiteId>,
     /// A host at a site, and the UTC day on which it acted.
     due: BTreeSet<(DeviceId, SiteId, Timestamp)>,
 }
@@ -318,6 +323,7 @@ impl Fleet {
             self.examine(sources, &uses, &mut alerts)?;
             alerts.raise.extend(self.pulses.alerts(sources, &self.baseline)?);
             alerts.raise.extend(self.habits.alerts(&self.baseline));
+            self.review_proposals(&(sources.state)(), sources.tenant, &mut alerts);
         } else {
             self.due.clear();
         }
@@ -337,8 +343,7 @@ impl Fleet {
         let now = (sources.state)().at();
         self.hosts.expire(now);
         self.baseline.refresh(&(sources.state)(), sources.tenant);
-        let disputes = Disputes::read(sources.state, sources.tenant);
-        let earlier = std::mem::replace(&mut self.baseline.disputes, disputes);
+        self.baseline.disputes = Disputes::read(sources.state, sources.tenant);
         while self.cursors.get(1).is_some_and(|(at, _)| now.since(*at) >= LOOKBACK) {
             self.cursors.pop_front();
         }
@@ -382,19 +387,8 @@ impl Fleet {
             }
         };
         self.cursors.push_back((now, cursor));
-        self.review_accused(&earlier);
+        self.review_outdated();
         Ok(())
-    }
-
-    /// Marks the hosts with a new finding above low, because their changes now count as evidence.
-    fn review_accused(&mut self, earlier: &Disputes) {
-        for (id, accused) in &self.baseline.disputes.accused {
-            let latest = self.baseline.period(&accused.site).last;
-            let is_new = earlier.accused.get(id).is_none_or(|was| accused.distrust > was.distrust);
-            if is_new && latest.since(accused.last_seen) <= NEW_FOR {
-                self.due.insert((*id, accused.site.clone(), floor(latest, DAY)));
-            }
-        }
     }
 
     fn learn<S: Deref<Target = State>>(
@@ -475,6 +469,7 @@ impl Fleet {
                     sources.add_parts(history)?;
                     own = self.report(sources, history);
                 }
+                alerts.clear.extend(self.late_classes.withdrawn(history, &own.raise));
                 alerts.raise.extend(own.raise);
                 alerts.clear.extend(own.clear);
             }

@@ -16,6 +16,7 @@ use super::concerns::{
 };
 use super::history::Use;
 use super::records::are_neighbours;
+use super::sending::receiver;
 use super::statements::{Statement, mark_change};
 use super::sweeps::Scans;
 use super::weighing::Verdict;
@@ -97,10 +98,15 @@ impl Case<'_> {
         let other = related().max_by_key(|one| one.alert.severity);
         let is_reported =
             verdict.severity == Severity::Low && other.is_some_and(|one| !one.is_alarm());
-        if is_reported || scans.has_tried(Service(used.latest.transport, used.latest.port), ip) {
+        let is_tried = scans.has_tried(Service(used.latest.transport, used.latest.port), ip);
+        let rule = verdict.deed.concern.rule;
+        let peer = receiver(&used.latest).to_string();
+        let place = (self.tenant, &self.history.site);
+        let answer =
+            self.state.expectation(place, (rule, verdict.severity), Some(self.source()), &peer);
+        if is_reported || is_tried || answer.is_some() {
             return None;
         }
-        let rule = verdict.deed.concern.rule;
         let mut alert = self.site_alert(rule, self.host.id, used.first, words(verdict));
         match other.filter(|one| one.alert.severity >= verdict.severity) {
             Some(other) => {

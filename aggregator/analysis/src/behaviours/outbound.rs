@@ -8,13 +8,13 @@ use super::acts::{MB, Object, Topic};
 use super::baseline::{Among, Key};
 use super::case::Case;
 use super::concerns::{
-    BEACON, COMPUTER_UPLOAD, Concern, MAKER_CALL, MEETING, NAMELESS_BEACON, STORE_UPLOAD, TOOL,
-    TUNNEL, UPLOAD, USUAL_UPLOAD,
+    BEACON, BULK_DICOM, COMPUTER_UPLOAD, Concern, MAKER_CALL, MEETING, TOOL, TUNNEL, UPLOAD,
+    USUAL_UPLOAD,
 };
 use super::history::Use;
-use super::roles::Role;
 use super::statements::{Report, Statement, add_amounts, amount, span};
 use super::weighing::Verdict;
+use crate::flows::Host;
 
 /// Without a sensor's report of the intervals, a device's calls are a beacon if they recur in this many hours.
 const HOURS_MIN: u32 = 6;
@@ -43,7 +43,7 @@ impl Case<'_> {
     pub(super) fn outbound(&self) -> Vec<Statement> {
         let mut statements = self.tunnels();
         if !self.host.is_relay {
-            statements.extend(self.beacons().into_iter().chain(self.tools()).chain(self.uploads()));
+            statements.extend(self.tools().into_iter().chain(self.uploads()));
         }
         statements
     }
@@ -69,7 +69,12 @@ impl Case<'_> {
         })
     }
 
-    fn beacon_concern(&self, object: &Object<'static>, used: &Use) -> Option<&'static Concern> {
+    fn beacon_concern(
+        &self,
+        object: &Object<'static>,
+        used: &Use,
+        has_alarm: bool,
+    ) -> Option<&'static Concern> {
         self.rhythm(object, used)?;
         let row = &used.latest;
         let has_own_rule = self.history.recent(is_session).any(|(.., tool)| {
@@ -80,16 +85,16 @@ impl Case<'_> {
         match may_be_maker {
             _ if has_own_rule || matches!(row.port, Some(53 | 853)) && self.is_resolver() => None,
             true => Some(&MAKER_CALL),
-            false if self.is_meeting(object, used) => Some(&MEETING),
-            false if object.name().is_none() => Some(&NAMELESS_BEACON),
+            false if self.is_meeting(object, used, has_alarm) => Some(&MEETING),
             false => Some(&BEACON),
         }
     }
 
-    fn beacons(&self) -> Vec<Statement> {
+    /// `has_alarm` says whether the host has done something else above low.
+    pub(super) fn beacons(&self, has_alarm: bool) -> Vec<Statement> {
         let deeds = self.deeds(
-            |topic| topic == Topic::Destination,
-            |_, object, used| self.beacon_concern(object, used),
+            |topic| topic == Topic::Destination && !self.host.is_relay,
+            |_, object, used| self.beacon_concern(object, used, has_alarm),
         );
         let verdicts = self.weigh(deeds);
         let wholes =
@@ -212,13 +217,8 @@ impl Case<'_> {
     }
 
     fn uploads(&self) -> Vec<Statement> {
-        let concern = match self.role {
-            Role::FileServer | Role::DomainController | Role::BackupServer | Role::Hypervisor => {
-                &STORE_UPLOAD
-            }
-            role if role.is_protected() || self.host.has_purpose() => &UPLOAD,
-            _ => &COMPUTER_UPLOAD,
-        };
+        let is_server = self.role.is_protected() || self.host.has_purpose();
+        let concern = if is_server { &UPLOAD } else { &COMPUTER_UPLOAD };
         let deeds = self.deeds(
             |topic| matches!(topic, Topic::Destination | Topic::Proxy),
             |topic, _, used| {
@@ -253,7 +253,10 @@ impl Case<'_> {
                 evidence: format!("{}{way}", amount(&verdict)),
                 techniques: Vec::new(),
             };
-            self.state(&verdict, &object.to_string(), &report)
+            let mut statement = self.state(&verdict, &object.to_string(), &report)?;
+            let receiver = Host::from(&used.latest.responder).to_string();
+            statement.replaces.push(self.key(BULK_DICOM.rule, Some(&receiver)));
+            Some(statement)
         });
         statements.collect()
     }

@@ -1,7 +1,7 @@
 //! The relation of an act's two hosts, which tells a change in the hospital from an attack.
 
 use wardmesh_common::id::DeviceId;
-use wardmesh_common::net::Transport;
+use wardmesh_domain::state::detection::settings::HostRole;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::resources::segmentation::Direction;
 use wardmesh_store::rollups::{HOUR, Row};
@@ -9,11 +9,10 @@ use wardmesh_store::rollups::{HOUR, Row};
 use super::acts::{Object, Service, Topic, destination};
 use super::baseline::{ANY_TOOL, Among, Key};
 use super::case::Case;
-use super::concerns::{Ability, Concern, Relation};
-use super::disputes::{Distrust, Subject};
+use super::concerns::{Ability, Relation};
+use super::disputes::Subject;
 use super::history::{Contact, Use};
 use super::hosts::Host;
-use super::records::are_neighbours;
 use super::roles::Role;
 use super::weighing::{Deed, Target};
 use crate::flows;
@@ -21,26 +20,11 @@ use crate::remote_access::{self, Verdict};
 use crate::segmentation::needs::{self, Counterpart};
 use crate::segmentation::{Call, administration, protocols};
 
-/// The hosts that a usual administration host looks after.
-const ADMINISTERED_MIN: usize = 3;
-
-/// The hosts that a monitoring server or a scanner usually tries.
-const POLLED_MIN: usize = 5;
-
 /// The protocols in which the sensor would see harm, or which can do none.
 const READABLE: [&str; 8] = ["astm", "dicom", "dns", "hl7", "ipp", "ntp", "poct1a", "syslog"];
 
 /// DNS, Kerberos, time, LDAP and logging, which every class needs and which make no host a device's own server.
 const COMMON_PORTS: [u16; 6] = [53, 88, 123, 389, 514, 636];
-
-/// The ports on which agents poll Salt, Endpoint Central, Puppet, WSUS, Configuration Manager, Tanium, KACE and BigFix.
-pub(super) const UPDATE_PORTS: [u16; 11] =
-    [4_505, 4_506, 8_020, 8_140, 8_383, 8_530, 8_531, 10_123, 17_472, 52_230, 52_311];
-
-/// The usual clients that make a server an update server.
-const UPDATE_CLIENTS_MIN: usize = 3;
-
-const SNMP: (Transport, Option<u16>) = (Transport::Udp, Some(161));
 
 fn is_common(port: Option<u16>) -> bool {
     port.is_some_and(|port| COMMON_PORTS.contains(&port))
@@ -59,16 +43,19 @@ impl Case<'_> {
             return None;
         }
         let holds = |relation: &Relation| match (relation, target) {
+            (Relation::Listed, _) => self.is_listed_job(deed, target),
             // A host that may run code on the target gains nothing from any other service.
             (Relation::OwnAdministrator, Some(target)) => {
                 (self.usually_administers(self.host.id, target.host.id)
                     || self.administers_domain_of(target))
-                    && (target.role.is_medical() || self.is_administrator(self.host.id))
+                    && (target.role.is_medical()
+                        || self.baseline.is_administrator(
+                            &self.history.site,
+                            self.host.id,
+                            self.now,
+                        ))
             }
-            (Relation::UpdateServer, Some(target)) => self.updates(&target.host),
             _ if only_connects && is_administration(&deed.used.latest) => false,
-            (Relation::Installed, _) => self.is_installed(deed, target),
-            (Relation::Poller, _) => self.is_poller(&deed.used.latest),
             (Relation::UsualReceiver, _) => self.is_usual_receiver(deed),
             (_, None) => false,
             (Relation::Negotiated, Some(target)) => self.is_negotiated(deed, target),
@@ -76,51 +63,18 @@ impl Case<'_> {
             (_, Some(target)) if only_connects && !self.is_known_service(deed, target) => false,
             (Relation::Vendor, _) => vendor == Some(Verdict::Approved),
             (Relation::OwnServer, Some(target)) => self.is_own_server(target),
-            (Relation::UsualTool, Some(target)) => {
-                self.may_administer(deed, target) && self.has_usual_tool(deed, target)
-            }
-            (Relation::Administrator, Some(target)) => self.may_administer(deed, target),
-            (Relation::NewServer, Some(target)) => self.is_new_server(deed, target),
-            (Relation::Engineer, Some(target)) => {
-                vendor.is_none() && self.may_be_engineer(deed, target)
-            }
         };
         deed.concern.relations.iter().copied().find(holds)
     }
 
-    /// Whether a relation counts despite the actor's other findings.
-    pub(super) fn is_trusted(&self, concern: &Concern, relation: Relation) -> bool {
-        match self.distrust {
-            // It is a part of the first connection, whoever opens it.
-            _ if relation == Relation::Negotiated => true,
-            Distrust::None => true,
-            Distrust::Doubtful => {
-                concern.can != Ability::Connect && relation != Relation::UsualTool
-            }
-            Distrust::Suspect => false,
-        }
-    }
-
-    /// Whether the actor is an update server that a computer polls. One that an intruder may hold is none.
-    pub(super) fn updates(&self, target: &Host) -> bool {
-        let is_server = matches!(self.role, Role::Other | Role::ManagedServer | Role::FileServer);
-        let is_computer = matches!(target.role, Role::Office | Role::Other | Role::FileServer);
-        if !is_server || !is_computer || self.baseline.disputes.in_incident.contains(&self.host.id)
-        {
-            return false;
-        }
-        let own = Object::Host(flows::Host::Device(self.host.id));
-        self.history.contacts_with(target.id).iter().any(|contact| {
-            // Any computer calls the intranet too, so a web server must also be a usual administration host.
-            let is_for_updates = match contact.service {
-                Service(Transport::Tcp, Some(80 | 443)) => self.is_administrator(self.host.id),
-                Service(_, port) => port.is_some_and(|port| UPDATE_PORTS.contains(&port)),
-            };
-            let key = Key::new(Topic::Uses(contact.service), &own, Among::Site(&self.history.site));
-            contact.direction == Direction::Inbound
-                && is_for_updates
-                && self.baseline.usual(key, self.now).count() >= UPDATE_CLIENTS_MIN
-        })
+    /// Being listed gives no right to run code on a domain controller, and a medical device administers nothing.
+    fn is_listed_job(&self, deed: &Deed<'_>, target: Option<Target>) -> bool {
+        let is_on_controller = target.is_some_and(|one| one.role == Role::DomainController);
+        let is_installation = matches!(deed.concern.can, Ability::RunCode | Ability::ChangeFiles)
+            && deed.used.latest.remote_tool().is_none();
+        self.has_role(&[HostRole::Administration])
+            && self.role != Role::MedicalDevice
+            && !(is_on_controller && is_installation)
     }
 
     /// Whether the sensor reads the service, or the target has offered it before.
@@ -130,7 +84,7 @@ impl Case<'_> {
             || self.is_offered(target.host.id, Service::of(row))
     }
 
-    pub(super) fn is_offered(&self, server: DeviceId, service: Service) -> bool {
+    fn is_offered(&self, server: DeviceId, service: Service) -> bool {
         let object = Object::Host(flows::Host::Device(server));
         let key = Key::new(Topic::Uses(service), &object, Among::Site(&self.history.site));
         self.baseline.usual(key, self.now).next().is_some()
@@ -223,14 +177,6 @@ impl Case<'_> {
         self.is_usual(used) && sent > received
     }
 
-    fn is_administrator(&self, host: DeviceId) -> bool {
-        let usual = self.baseline.visits.targets(host).iter().filter(|(first, target)| {
-            self.period.is_usual(*first, self.now)
-                && !self.baseline.disputes.covers(host, Subject::device(*target), *first)
-        });
-        usual.count() >= ADMINISTERED_MIN
-    }
-
     fn usually_administers(&self, host: DeviceId, target: DeviceId) -> bool {
         let object = Object::Host(flows::Host::Device(target));
         let key = Key::new(ANY_TOOL, &object, Among::Site(&self.history.site));
@@ -245,100 +191,5 @@ impl Case<'_> {
             sessions.flat_map(|(_, all)| all.values()).filter(|used| self.is_usual(used));
         target.role == Role::DomainController
             && usual.any(|used| self.responder(used).is_some_and(|(_, role)| role == target.role))
-    }
-
-    /// Looking after servers gives no right to medical devices, to many new hosts at once, or to run programs on a domain controller.
-    fn may_administer(&self, deed: &Deed<'_>, target: Target) -> bool {
-        let is_free = target.role != Role::MedicalDevice && !deed.has_spread;
-        let is_domain_wide = target.role == Role::DomainController
-            && matches!(deed.topic, Topic::Administers(_))
-            && deed.used.latest.remote_tool().is_none();
-        self.is_administrator(self.host.id)
-            && !is_domain_wide
-            && (is_free || self.usually_administers(self.host.id, target.host.id))
-    }
-
-    /// The keys to the domain are never a matter of course.
-    fn has_usual_tool(&self, deed: &Deed<'_>, target: Target) -> bool {
-        let uses = self.history.uses.get(&deed.topic).into_iter().flat_map(|all| all.values());
-        target.role != Role::DomainController
-            && uses.filter(|used| self.is_usual(used)).nth(1).is_some()
-    }
-
-    /// Whether a usual administration host has just worked on the actor, or on a target that now has a new service.
-    pub(super) fn is_installed(&self, deed: &Deed<'_>, target: Option<Target>) -> bool {
-        // An intruder can come through the administration host too.
-        if self.takes_protected_data(deed, target) {
-            return false;
-        }
-        let was_visited = |host: &Host| {
-            self.baseline.visits.before(host.id, deed.began()).any(|visitor| {
-                let is_entitled = self.is_administrator(visitor)
-                    || host.role.is_medical() && self.usually_administers(visitor, host.id);
-                is_entitled
-                    && visitor != self.host.id
-                    && self.baseline.disputes.distrust(visitor) < Distrust::Suspect
-            })
-        };
-        let is_new = |target: &Target| {
-            !target.is_established
-                || deed.concern.can == Ability::Connect
-                    && !self.is_offered(target.host.id, Service::of(&deed.used.latest))
-        };
-        // Software on a person's computer connects and calls its vendor, and does no more.
-        let is_software = self.role != Role::Office
-            || deed.concern.can == Ability::Connect
-            || deed.concern.is_outbound() && deed.concern.amount.is_none();
-        is_software && was_visited(&self.host)
-            || target.filter(is_new).is_some_and(|one| was_visited(&one.host))
-    }
-
-    fn takes_protected_data(&self, deed: &Deed<'_>, target: Option<Target>) -> bool {
-        let [sent, received] = deed.amount();
-        let is_sender = deed.concern.is_outbound()
-            || matches!(deed.topic, Topic::Sent | Topic::Transfer) && sent > received;
-        let holder = if is_sender { Some(self.role) } else { target.map(|one| one.role) };
-        deed.concern.can == Ability::TakeData && holder.is_some_and(Role::is_protected)
-    }
-
-    /// Whether the actor has just arrived among the servers.
-    fn is_new_server(&self, deed: &Deed<'_>, target: Target) -> bool {
-        let row = &deed.used.latest;
-        let is_server =
-            |role| !matches!(role, Role::Office | Role::MedicalDevice | Role::Equipment);
-        !self.is_established(&self.host, deed.began())
-            && is_server(self.role)
-            && is_server(target.role)
-            && target.role.is_protected()
-            && are_neighbours(row.initiator.ip, row.responder.ip)
-    }
-
-    /// Whether a visiting computer works on one medical host beside it, or a computer in the VPN has one session.
-    fn may_be_engineer(&self, deed: &Deed<'_>, target: Target) -> bool {
-        let row = &deed.used.latest;
-        let is_on_site = target.role.is_medical()
-            && !self.is_established(&self.host, deed.began())
-            && are_neighbours(row.initiator.ip, row.responder.ip);
-        let network = self.state.network_of(self.tenant, &self.history.site, row.initiator.ip);
-        let holds_keys =
-            matches!(target.role, Role::DomainController | Role::Hypervisor | Role::BackupServer);
-        let is_remote = network.is_some_and(|one| one.zone == "vpn")
-            && row.remote_tool().is_some()
-            && !holds_keys;
-        let mut sessions = self.history.recent(|topic| matches!(topic, Topic::Administers(_)));
-        matches!(self.role, Role::Office | Role::Other)
-            && (is_on_site || is_remote)
-            && sessions.all(|(_, object, used)| object == deed.object || self.is_usual(used))
-    }
-
-    /// Whether the actor is a server that usually tries this service, ping or SNMP on many hosts.
-    fn is_poller(&self, row: &Row) -> bool {
-        let is_server = matches!(self.role, Role::Other | Role::ManagedServer | Role::Equipment);
-        let polls = |service: &(Transport, Option<u16>)| {
-            let targets =
-                self.history.targets.get(service).into_iter().flat_map(|all| all.values());
-            targets.filter(|one| self.has_usually_tried(one)).count() >= POLLED_MIN
-        };
-        is_server && [(row.transport, row.port), (Transport::Icmp, None), SNMP].iter().any(polls)
     }
 }

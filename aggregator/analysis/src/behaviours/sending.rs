@@ -6,14 +6,16 @@ use std::time::Duration;
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
-use wardmesh_domain::state::detection::expectations::TARGET;
 use wardmesh_store::rollups::{DAY, HOUR, Row};
 
-use super::acts::{MB, Object, Topic};
+use super::acts::{MB, Object, Topic, destination};
 use super::case::Case;
-use super::concerns::{BULK_DICOM, Concern, HARVESTING, INTERNET_DICOM, INTERNET_VOLUME, VOLUME};
+use super::concerns::{
+    BULK_DICOM, Concern, HARVESTING, INTERNET_DICOM, INTERNET_VOLUME, UPLOAD, VOLUME,
+};
 use super::disputes::Subject;
 use super::history::{Series, Use, add_sent};
+use super::late_classes::UNCLASSIFIED;
 use super::statements::{Report, amount};
 use super::weighing::Deed;
 use crate::flows::Host;
@@ -38,6 +40,12 @@ pub(super) fn reversed(row: &Row) -> Row {
     std::mem::swap(&mut reply.initiator, &mut reply.responder);
     std::mem::swap(&mut reply.counts.bytes, &mut reply.counts.peer_bytes);
     reply
+}
+
+/// The domain or host that got the data of a row.
+pub(super) fn receiver(row: &Row) -> Object<'static> {
+    let name = row.peer_name.as_deref().filter(|_| row.responder.external);
+    name.map_or(Object::Host(Host::from(&row.responder)), |name| destination(name).into_owned())
 }
 
 /// The hours of one sender at one site.
@@ -82,13 +90,13 @@ impl Case<'_> {
     }
 
     fn weigh_sent(&self, concern: &'static Concern, from: Timestamp, used: &Use) -> Option<Alert> {
-        let receiver = Object::Host(Host::from(&used.latest.responder));
+        let receiver = receiver(&used.latest);
         let verdicts = self.weigh(vec![Deed::new(concern, Topic::Sent, &receiver, used, from)]);
-        let verdict = verdicts.first()?;
+        let verdict = verdicts.first().filter(|one| self.stands(one, &receiver.to_string()))?;
         let report =
             Report { did: String::new(), evidence: amount(verdict), techniques: Vec::new() };
         let mut alert = self.alert_of(None, verdict, &verdicts, &report);
-        alert.detail.remove(TARGET);
+        alert.detail.remove(UNCLASSIFIED);
         alert.detail.insert("bytes".to_owned(), used.recent.bytes.to_string());
         Some(alert)
     }
@@ -110,7 +118,7 @@ impl Case<'_> {
             .for_each(|(_, row)| add_sent(&mut total, row));
         if total.counts.last < sending.since
             || !self.has_history(sending, *first, HOUR)
-            || self.is_harvested(peer, total.counts.last)
+            || self.is_reported(peer, &total)
         {
             return None;
         }
@@ -126,13 +134,16 @@ impl Case<'_> {
         Some(alert)
     }
 
-    /// Whether the receiver of a bulk transfer is already reported for asking for it.
-    fn is_harvested(&self, client: Host, at: Timestamp) -> bool {
+    /// Whether a bulk transfer has a finding as its receiver's harvest, or as an upload.
+    fn is_reported(&self, client: Host, total: &Row) -> bool {
         let site = Some(self.history.site.clone());
-        let key = AlertKey::new(HARVESTING.rule, site, &format!("{client} to {}", self.host.id));
-        self.state
-            .finding_of(self.tenant, &key)
-            .is_some_and(|known| at.since(known.last_seen) <= DAY)
+        let harvest =
+            AlertKey::new(HARVESTING.rule, site, &format!("{client} to {}", self.host.id));
+        let upload = self.key(UPLOAD.rule, Some(&receiver(total).to_string()));
+        let mut known = [harvest, upload]
+            .into_iter()
+            .filter_map(|key| self.state.finding_of(self.tenant, &key));
+        known.any(|one| total.counts.last.since(one.last_seen) <= DAY)
     }
 
     /// The latest unusual hour or day; one with traffic to the internet comes first.

@@ -1,14 +1,15 @@
 //! Acts on servers: directory queries, transfers and connection floods.
 
 use wardmesh_common::wording::counted;
+use wardmesh_domain::state::detection::expectations::SHARED;
+use wardmesh_domain::state::detection::settings::HostRole;
 
 use super::acts::{Service, Topic};
 use super::case::Case;
 use super::concerns::{
-    DOWNLOAD, FLOOD, LISTING, LISTING_BYTES, REPLICATION, TICKETS, TRANSFER, WEAK_TICKETS,
-    WEAK_TICKETS_MIN,
+    DELIVERY, DOWNLOAD, FLOOD, LISTING, LISTING_BYTES, REPLICATION, Relation, TICKETS, TRANSFER,
+    WEAK_TICKETS, WEAK_TICKETS_MIN,
 };
-use super::relations::UPDATE_PORTS;
 use super::roles::Role;
 use super::statements::{Report, Statement, amount};
 use super::weighing::Verdict;
@@ -80,10 +81,29 @@ impl Case<'_> {
             |_, object, _| self.history.get(Topic::Proxy, object).is_none().then_some(&FLOOD),
         );
         let verdicts = self.weigh(deeds);
-        verdicts
-            .iter()
-            .filter_map(|verdict| self.on_server(verdict, FLOOD.action, "T1499.002"))
-            .collect()
+        let statements = verdicts.iter().filter_map(|verdict| {
+            let mut statement = self.on_server(verdict, FLOOD.action, "T1499.002")?;
+            let (server, row) = (verdict.deed.object, &verdict.deed.used.latest);
+            let calls = self.history.get(Topic::Uses(Service::of(row)), server);
+            let is_retrying = calls.is_some_and(|calls| self.is_usual(calls))
+                && (!row.is_answered() || verdict.relation == Some(Relation::OwnServer));
+            statement.grouped = is_retrying.then(|| {
+                let mut alert = statement.alert.clone();
+                alert.key.key = format!("retries to {server}");
+                let (name, site) = (self.name(&row.responder), &self.history.site);
+                alert.title = format!(
+                    "{name} at {site} may have failed: its usual clients connect again and again"
+                );
+                alert.devices = Vec::from_iter(row.responder.device);
+                alert.facts.source = None;
+                alert
+                    .detail
+                    .insert(SHARED.to_owned(), "It stands for all usual clients".to_owned());
+                alert
+            });
+            Some(statement)
+        });
+        statements.collect()
     }
 
     pub(super) fn data(&self) -> Vec<Statement> {
@@ -96,17 +116,22 @@ impl Case<'_> {
                 } else {
                     row.responder.device.and_then(|id| self.other_host(id))
                 };
-                let is_plain_web = row.protocol.as_deref() == Some("http")
-                    && self.responder(used).is_some_and(|(_, role)| role == Role::ManagedServer);
-                let is_update = row.port.is_some_and(|port| UPDATE_PORTS.contains(&port))
-                    && row.responder.device.is_some_and(|id| self.is_offered(id, Service::of(row)));
-                let is_download = received > sent && (is_plain_web || is_update);
+                let holds_no_records = self
+                    .responder(used)
+                    .is_some_and(|(_, role)| matches!(role, Role::ManagedServer | Role::Other));
+                let (site, roles) = (&self.history.site, [HostRole::Administration]);
+                let is_update = row.protocol.as_deref() == Some("http")
+                    || self
+                        .state
+                        .authorisation(self.tenant, site, &roles, row.responder.ip)
+                        .is_some();
+                let concern = match sent > received {
+                    true => &DELIVERY,
+                    false if holds_no_records && is_update => &DOWNLOAD,
+                    false => &TRANSFER,
+                };
                 // `unusual-outbound-volume` reports what devices send.
-                sender.is_none_or(|host| !host.is_fixed_function).then_some(if is_download {
-                    &DOWNLOAD
-                } else {
-                    &TRANSFER
-                })
+                sender.is_none_or(|host| !host.is_fixed_function).then_some(concern)
             },
         ));
         let copied = transfers.iter().filter_map(|verdict| match verdict.deed.amount() {

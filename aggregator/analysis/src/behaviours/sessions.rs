@@ -7,13 +7,15 @@ use std::time::Duration;
 
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::Alert;
 use wardmesh_domain::state::detection::exceptions::vendor_id;
+use wardmesh_domain::state::detection::expectations::TARGET;
 use wardmesh_domain::state::resources::remote_access::VendorApproval;
+use wardmesh_domain::state::{Feature, State};
 use wardmesh_store::rollups::{End, Grain, Query, Row};
 
 use super::Sources;
+use super::sending::receiver;
 use crate::remote_access::{Sessions, Target, Verdict};
 
 /// Earlier sessions are reviewed again this often, because their devices' classes may have changed.
@@ -79,6 +81,7 @@ impl RemoteAccess {
             }
         })?;
         self.is_cut |= sessions.is_cut;
+        let has_paths = (sources.state)().has(Feature::Paging);
         let alerts = sessions.finish().filter_map(|session| {
             if let (Verdict::Approved, Some(vendor)) = session.review(&self.approvals) {
                 let terms = self.approvals.iter().rfind(|one| {
@@ -90,7 +93,13 @@ impl RemoteAccess {
                     .excuses
                     .note(terms.map(|one| vendor_id(one.index)), session.row.counts.first);
             }
-            session.alert(&self.approvals, |end| sources.name(end))
+            let mut alert = session.alert(&self.approvals, has_paths, |end| sources.name(end))?;
+            let (place, target) =
+                ((sources.tenant, &session.row.site), receiver(&session.row).to_string());
+            let act = (alert.key.rule.as_str(), alert.severity);
+            let answer = (sources.state)().expectation(place, act, alert.facts.source, &target);
+            alert.detail.insert(TARGET.to_owned(), target);
+            (!sources.excuses.note(answer, alert.at)).then_some(alert)
         });
         Ok(alerts.collect())
     }

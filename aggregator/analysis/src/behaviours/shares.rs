@@ -1,10 +1,10 @@
 //! Changes to a server's files: many at once, or the first on a protected host's share.
 
-use super::acts::{Object, SMB, Topic};
+use super::acts::{Object, SHARE, SMB, Topic};
 use super::case::Case;
 use super::concerns::{
-    CLIENT_WRITE, CONVERTING, Concern, FILE_CHANGES, FILE_CHANGES_MIN, FIRST_WRITE, GRAVE_WRITE,
-    MOVING, REWRITING, REWRITTEN_MIN, SCRIPT_WRITE,
+    CLIENT_WRITE, CONVERTING, Concern, DELETING, FILE_CHANGES, FILE_CHANGES_MIN, FIRST_WRITE,
+    INSTALLING, MEDICAL_WRITE, MOVING, REWRITING, REWRITTEN_MIN, SCRIPT_WRITE,
 };
 use super::history::Use;
 use super::lateral::gravest;
@@ -23,6 +23,7 @@ struct Changes {
     rewritten: u64,
     /// Written files in a known format.
     documents: u64,
+    has_used_admin_share: bool,
 }
 
 /// The row, words and ATT&CK technique of one kind of changes.
@@ -51,6 +52,9 @@ impl Changes {
                 did: "renamed or deleted many files on",
                 technique: "T1485",
             },
+            false if self.has_used_admin_share => {
+                Kind { did: "wrote many files on", ..of(&INSTALLING) }
+            }
             false => Kind { did: "wrote many files on", ..of(&FILE_CHANGES) },
         }
     }
@@ -78,7 +82,13 @@ impl Case<'_> {
         let rewritten = (rewritten + unknown[0].min(unknown[1])).min(written.min(removed));
         let documents =
             self.history.get(Topic::Documents, server).map_or(0, |one| one.amount(self.since)[0]);
-        Changes { written, removed, rewritten, documents }
+        let has_used_admin_share = self.has_used_admin_share(server);
+        Changes { written, removed, rewritten, documents, has_used_admin_share }
+    }
+
+    fn has_used_admin_share(&self, server: &Object<'static>) -> bool {
+        let uses = self.history.get(SHARE, server);
+        uses.is_some_and(|one| one.recent.flows > 0)
     }
 
     pub(super) fn file_changes(&self) -> Vec<Statement> {
@@ -95,20 +105,19 @@ impl Case<'_> {
     }
 
     fn write_concern(&self, server: &Object<'static>, used: &Use) -> Option<&'static Concern> {
-        let admin_share = self.history.get(Topic::Administers("an admin share"), server);
         let is_client = self.history.get(SMB, server).is_some_and(|calls| self.is_usual(calls));
         match self.responder(used)?.1 {
             // `remote-administration` weighs these.
-            _ if admin_share.is_some_and(|one| one.recent.flows > 0) => None,
+            _ if self.has_used_admin_share(server) => None,
             Role::DomainController if self.role == Role::DomainController => None,
             Role::DomainController => Some(&SCRIPT_WRITE),
             role if !role.is_protected() => None,
             Role::FileServer if is_client => Some(&CLIENT_WRITE),
             _ if used.recent.peer_bytes > used.recent.bytes.max(1) * REMOVALS_PER_SAVE => {
-                Some(&GRAVE_WRITE)
+                Some(&DELETING)
             }
             Role::FileServer if self.role == Role::Office => Some(&CLIENT_WRITE),
-            role if role.is_medical() => Some(&GRAVE_WRITE),
+            role if role.is_medical() => Some(&MEDICAL_WRITE),
             _ => Some(&FIRST_WRITE),
         }
     }

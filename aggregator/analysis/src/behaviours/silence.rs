@@ -327,8 +327,10 @@ fn alert(
     let stops: Vec<_> = stops
         .into_iter()
         .filter(|stop| {
-            !excuses
-                .note(state.expectation((tenant, site), RULE, None, &name(stop)), stop.devices[0].0)
+            !excuses.note(
+                state.expectation((tenant, site), (RULE, Severity::High), None, &name(stop)),
+                stop.devices[0].0,
+            )
         })
         .collect();
     let largest =

@@ -12,7 +12,7 @@ use wardmesh_domain::state::detection::steps::{ACTION, AMOUNT, CHANGE, HARM, REL
 use wardmesh_store::rollups::End;
 
 use super::case::Case;
-use super::concerns::Precedent;
+use super::concerns::{Precedent, Relation};
 use super::weighing::Verdict;
 use crate::findings::TECHNIQUES;
 
@@ -58,7 +58,7 @@ impl Statement {
 /// Marks an alert as a harmless change, which is part of no incident and goes into the daily digest.
 pub(super) fn mark_change(alert: &mut Alert) {
     alert.detail.insert(CHANGE.to_owned(), "It needs no action".to_owned());
-    let routine = "It counts as evidence only if its source does something else";
+    let routine = "It is a change that can do no harm by itself";
     alert.detail.insert(ROUTINE.to_owned(), routine.to_owned());
 }
 
@@ -156,12 +156,13 @@ impl Case<'_> {
     }
 
     /// Whether no exception covers a verdict.
-    pub(super) fn stands(&self, Verdict { deed, .. }: &Verdict<'_>, target: &str) -> bool {
-        !self.is_excused(
-            (deed.concern.rule, deed.concern.roles),
-            target,
-            deed.used.latest.counts.last,
-        )
+    pub(super) fn stands(
+        &self,
+        Verdict { deed, severity, .. }: &Verdict<'_>,
+        target: &str,
+    ) -> bool {
+        let rule = (deed.concern.rule, deed.concern.roles);
+        !self.is_excused(rule, target, (*severity, deed.used.latest.counts.last))
     }
 
     /// The alert for some verdicts of one rule, of which `main` gives the severity and the peer.
@@ -201,10 +202,12 @@ impl Case<'_> {
     /// Adds what a verdict was weighed by.
     fn add_weights(&self, alert: &mut Alert, verdict: &Verdict<'_>) {
         let concern = verdict.deed.concern;
-        let relation = verdict.relation.map(|relation| match self.is_trusted(concern, relation) {
-            true => relation.words().to_owned(),
-            false => format!("{}, but it has another finding", relation.words()),
-        });
+        let relation = verdict.relation.map(|relation| relation.words().to_owned());
+        if verdict.relation == Some(Relation::Listed) {
+            alert.detail.insert(ROUTINE.to_owned(), "authorised as administration".to_owned());
+            self.note_listed_job(alert.at);
+        }
+        self.mark_unclassified(alert, verdict);
         let action = Some(concern.action.to_owned()).filter(|words| !words.is_empty());
         let harm = verdict.harm.map(str::to_owned);
         for (name, text) in [(ACTION, action), (RELATION, relation), (HARM, harm)] {

@@ -6,6 +6,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
+use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::alerts::Alert;
 use wardmesh_domain::state::detection::expectations::TARGET;
 use wardmesh_domain::state::detection::findings::Severity;
@@ -14,13 +15,9 @@ use wardmesh_store::rollups::{DAY, End, HOUR, Reply, Row, floor};
 
 use super::acts::{Object, Service, Topic};
 use super::case::Case;
-use super::concerns::{
-    Concern, DEVICE_HOST_SCAN, DEVICE_PORT_SCAN, DEVICE_SEARCH, HOST_SCAN, PORT_SCAN,
-};
-use super::disputes::Distrust;
+use super::concerns::{Concern, HOST_SCAN, PORT_SCAN};
 use super::history::{Target, Use};
 use super::hosts::{Host, hash};
-use super::records::are_neighbours;
 use super::roles::Role;
 use super::statements::{Report, add_amounts, some, span};
 use super::weighing::Deed;
@@ -165,19 +162,6 @@ fn count(attempts: &[Attempt<'_>], is_counted: impl Fn(&Target) -> bool) -> usiz
     attempts.iter().filter(|one| is_counted(one.target)).count()
 }
 
-/// Whether the attempts stay in one subnet, and use only ping, SNMP or printing.
-fn is_device_search(tried: &[Attempt<'_>]) -> bool {
-    tried.iter().all(|one| {
-        let is_harmless = matches!(
-            one.service,
-            Service(Transport::Icmp, _)
-                | Service(Transport::Udp, Some(161))
-                | Service(Transport::Tcp, Some(515 | 631 | 9_100))
-        );
-        is_harmless && are_neighbours(one.ip, tried[0].ip)
-    })
-}
-
 impl Case<'_> {
     /// A router's attempts are those of the hosts behind it.
     pub(super) fn scans(&self) -> Scans {
@@ -201,7 +185,7 @@ impl Case<'_> {
                 let new = tried.iter().filter(|one| !self.has_usually_tried(one.target));
                 new.for_each(|one| by_host.entry((one.ip, transport)).or_default().push(*one));
             }
-            tried.retain(|one| one.target.recent_flows <= TRIES_MAX && !self.is_update(one));
+            tried.retain(|one| one.target.recent_flows <= TRIES_MAX);
             if self.is_sweep(service, &tried) {
                 scans.services.push(service);
                 scans.alerts.extend(self.host_scan(&tried));
@@ -228,16 +212,6 @@ impl Case<'_> {
             scans.alerts.extend(self.host_scan(&wide));
         }
         scans
-    }
-
-    /// Whether an update server has called one of its own clients.
-    fn is_update(&self, one: &Attempt<'_>) -> bool {
-        let holder =
-            || self.state.holder_of(self.tenant, &self.history.site, one.ip, one.target.last);
-        self.role != Role::Office
-            && one.target.has_answered
-            && self.distrust < Distrust::Suspect
-            && holder().and_then(|id| self.other_host(id)).is_some_and(|host| self.updates(&host))
     }
 
     fn is_newly_tried(&self, one: &Target) -> bool {
@@ -298,13 +272,16 @@ impl Case<'_> {
         alert.facts.transport = Some(total.transport);
         let ports = BTreeSet::from_iter(tried.iter().filter_map(|one| one.service.1));
         alert.facts.ports = Vec::from_iter(ports);
+        if self.state.has(Feature::Paging) {
+            alert.ask_if_doubtful(self.role == Role::MedicalDevice);
+        }
         Some(alert)
     }
 
     /// `tried` are the ports that are new to the host.
     fn port_scan(&self, tried: &[Attempt<'_>]) -> Option<Alert> {
         let Attempt { ip, target, .. } = *tried.first()?;
-        let concern = if self.role == Role::MedicalDevice { &DEVICE_PORT_SCAN } else { &PORT_SCAN };
+        let concern = &PORT_SCAN;
         let closed = count(tried, |one| !one.has_answered);
         let device = self.state.holder_of(self.tenant, &self.history.site, ip, target.last);
         let peer = End { ip, device, external: target.is_external };
@@ -320,17 +297,12 @@ impl Case<'_> {
         add_amounts(&mut alert, [("ports", tried.len() as u64), ("unanswered", closed as u64)]);
         alert.targets = vec![(ip, closed < tried.len())];
         let target = crate::flows::Host::from(&peer).to_string();
-        (!self.is_excused((concern.rule, concern.roles), &target, alert.at)).then_some(alert)
+        (!self.is_excused((concern.rule, concern.roles), &target, (alert.severity, alert.at)))
+            .then_some(alert)
     }
 
     fn host_scan(&self, tried: &[Attempt<'_>]) -> Option<Alert> {
-        let concern = match self.role {
-            Role::MedicalDevice => &DEVICE_HOST_SCAN,
-            Role::Office if self.distrust < Distrust::Suspect && is_device_search(tried) => {
-                &DEVICE_SEARCH
-            }
-            _ => &HOST_SCAN,
-        };
+        let concern = &HOST_SCAN;
         let services = BTreeSet::from_iter(tried.iter().map(|one| one.service));
         let mut answers = BTreeMap::<_, (bool, &Target)>::new();
         for one in tried {
@@ -364,7 +336,11 @@ impl Case<'_> {
         let reached = answers.iter().filter(|(_, (answered, one))| *answered || one.is_device);
         alert.targets = reached.map(|(ip, (answered, _))| (*ip, *answered)).collect();
         let is_excused = |one: &Service| {
-            self.is_excused((concern.rule, concern.roles), &service_name(*one), alert.at)
+            self.is_excused(
+                (concern.rule, concern.roles),
+                &service_name(*one),
+                (alert.severity, alert.at),
+            )
         };
         (!services.iter().all(is_excused)).then_some(alert)
     }

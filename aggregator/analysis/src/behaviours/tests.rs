@@ -60,12 +60,19 @@ fn check(rule: &str, cases: &[(&str, &str, &str)]) {
 fn remote_administration() {
     check("remote-administration", &[
         ("another office PC", "10 pc-1 pc-2 tcp/3389 protocol=rdp", "low pc-1"),
-        ("a protected host", "10 pc-1 files-1 tcp/3389 protocol=rdp", "high pc-1"),
-        ("five office PCs", "10 pc-1 pc-2,pc-3,pc-4,pc-5,pc-6 tcp/3389 protocol=rdp", "high pc-1"),
+        ("a protected host", "10 pc-1 files-1 tcp/3389 protocol=rdp", "medium pc-1"),
+        ("two hosts, of which one is protected", "10 pc-1 files-1,pc-2 tcp/3389 protocol=rdp", "high pc-1"),
+        ("an admin share, as in a migration", "10 files-2 files-1 !admin-share", "medium files-2"),
+        ("the same with service control", "10 pc-1 files-1 !admin-share; 10 pc-1 files-1 !service-control", "high pc-1"),
+        ("an admin share on a controller", "10 pc-1 controller !admin-share", "high pc-1"),
+        ("admin shares on five office PCs", "10 pc-1 pc-2,pc-3,pc-4,pc-5,pc-6 !admin-share", "high pc-1"),
+        ("code on a protected host", "10 pc-1 files-1 tcp/5985", "high pc-1"),
+        ("code on five office PCs", "10 pc-1 pc-2,pc-3,pc-4,pc-5,pc-6 tcp/5985", "high pc-1"),
+        ("five office PCs", "10 pc-1 pc-2,pc-3,pc-4,pc-5,pc-6 tcp/3389 protocol=rdp", "medium pc-1"),
         ("running commands", "10 pc-1 pc-2 tcp/5985", "medium pc-1"),
         ("no answer", "10 pc-1 files-1 tcp/3389 reply=none", ""),
         ("a banner was read", "10 pc-1 files-1 tcp/22 protocol=ssh reply=probe", ""),
-        ("probes are no precedent", "0-9 pc-1 files-1 tcp/22 protocol=ssh reply=probe; 10 pc-1 files-1 tcp/22 protocol=ssh", "high pc-1"),
+        ("probes are no precedent", "0-9 pc-1 files-1 tcp/22 protocol=ssh reply=probe; 10 pc-1 files-1 tcp/22 protocol=ssh", "medium pc-1"),
         ("its usual server", "0-10 pc-1 files-1 tcp/3389 protocol=rdp", ""),
         ("one more of a usual kind", "0-9 pc-1 files-1 tcp/3389 protocol=rdp; 10 pc-1 files-2 tcp/3389 protocol=rdp", ""),
         ("another kind of target", "0-9 pc-1 files-1 tcp/3389 protocol=rdp; 10 pc-1 controller tcp/3389 protocol=rdp", "medium pc-1"),
@@ -109,13 +116,15 @@ fn ticket_harvesting() {
 #[rustfmt::skip]
 fn scans() {
     check("port-scan", &[
-        ("many closed ports", "10 pc-1 pacs tcp/1001-1040 reply=none", "high pc-1"),
+        ("many closed ports", "10 pc-1 pacs tcp/1001-1040 reply=none", "medium pc-1"),
+        ("with administration ports", "10 pc-1 pacs tcp/1-40 reply=none", "high pc-1"),
         ("fewer ports", "10 pc-1 pacs tcp/1001-1039 reply=none", ""),
     ]);
     check("host-scan", &[
         ("many unused addresses", "10 pc-1 10.0.9.1-40 tcp/445 reply=none", "high pc-1"),
+        ("another port", "10 pc-1 10.0.9.1-40 tcp/9100 reply=none", "medium pc-1"),
         ("fewer addresses", "10 pc-1 10.0.9.1-39 tcp/445 reply=none", ""),
-        ("a medical device", "10 pump 10.0.9.1-10 tcp/445 reply=none", "high pump"),
+        ("a medical device", "10 pump 10.0.9.1-10 tcp/9100 reply=none", "high pump"),
     ]);
 }
 
@@ -123,7 +132,7 @@ fn scans() {
 #[rustfmt::skip]
 fn unusual_upload() {
     check("unusual-upload", &[
-        ("a protected host", "10 files-1 93.184.216.34 tcp/443 name=drop.example sent=20000000", "high files-1"),
+        ("a protected host", "10 files-1 93.184.216.34 tcp/443 name=drop.example sent=20000000", "medium files-1"),
         ("less of it", "10 files-1 93.184.216.34 tcp/443 name=drop.example sent=19000000", ""),
         ("an office PC", "10 pc-1 93.184.216.34 tcp/443 name=drop.example sent=20000000", ""),
         ("far more from an office PC", "10 pc-1 93.184.216.34 tcp/443 name=drop.example sent=500000000", "medium pc-1"),
@@ -136,9 +145,9 @@ fn unusual_upload() {
 #[rustfmt::skip]
 fn dicom_harvesting() {
     check("dicom-harvesting", &[
-        ("a new client", "10 pc-1 pacs !dicom-queries sent=300", "high pc-1"),
+        ("a new client", "10 pc-1 pacs !dicom-queries sent=300", "medium pc-1"),
         ("a few results", "10 pc-1 pacs !dicom-queries sent=299 received=29", ""),
-        ("many studies", "10 pc-1 pacs !dicom-queries received=30", "high pc-1"),
+        ("many studies", "10 pc-1 pacs !dicom-queries received=30", "medium pc-1"),
         ("a regular client", "0-10 pc-1 pacs tcp/104 protocol=dicom; 10 pc-1 pacs !dicom-queries sent=300", ""),
         ("far more by a regular client", "0-10 pc-1 pacs tcp/104 protocol=dicom; 10 pc-1 pacs !dicom-queries sent=2000", "medium pc-1"),
     ]);

@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::findings::Severity;
 
 use super::acts::{Object, Topic};
 use super::baseline::{Among, Key, NEW_FOR, User, exceeds};
 use super::case::Case;
 use super::concerns::{
-    Ability, Analogy, Concern, FirstDay, Importance, Newcomer, Precedent, Relation, Rollout, Stake,
-    Weights, severity,
+    Ability, Analogy, Concern, FirstDay, Grade, Importance, Newcomer, Precedent, Relation, Rollout,
+    Stake, Weights, grade,
 };
 use super::history::Use;
 use super::hosts::Host;
@@ -18,7 +19,7 @@ use super::relations::is_administration;
 use super::roles::Role;
 
 /// New targets that make an act as grave as one on a protected host.
-const SPREAD_MIN: usize = 5;
+pub(super) const SPREAD_MIN: usize = 5;
 
 /// Each usual target explains this many new ones of its kind.
 const NEW_PER_USUAL: usize = 2;
@@ -71,6 +72,7 @@ pub(super) struct Verdict<'a> {
     pub(super) deed: Deed<'a>,
     pub(super) precedent: Precedent,
     pub(super) relation: Option<Relation>,
+    pub(super) grade: Grade,
     pub(super) severity: Severity,
     /// The harm that it can do, if a protected host is at stake.
     pub(super) harm: Option<&'static str>,
@@ -110,19 +112,14 @@ impl<'a> Case<'a> {
 
     /// Compares the deeds of one rule with history, and keeps those that are to be reported.
     pub(super) fn weigh<'d>(&self, mut deeds: Vec<Deed<'d>>) -> Vec<Verdict<'d>> {
-        deeds.retain(|deed| self.is_watched(deed) && self.plain_precedent(deed).is_none());
+        deeds.retain(|deed| self.is_watched(deed) && !self.is_plainly_usual(deed));
         let targets: Vec<_> = deeds.iter().map(|deed| self.target(deed)).collect();
         let habits =
             if targets.iter().any(Option::is_some) { self.habits(&deeds) } else { Habits::new() };
         let mut of_kind = BTreeMap::<_, usize>::new();
         let mut established = BTreeMap::<_, usize>::new();
         for (deed, target) in deeds.iter().zip(&targets) {
-            let is_update = |target: &Target| {
-                deed.concern.relations.contains(&Relation::UpdateServer)
-                    && self.is_trusted(deed.concern, Relation::UpdateServer)
-                    && self.updates(&target.host)
-            };
-            if let Some(target) = target.filter(|one| one.is_established && !is_update(one)) {
+            if let Some(target) = target.filter(|one| one.is_established) {
                 *of_kind.entry((deed.topic, target.role.kind())).or_default() += 1;
                 *established.entry(deed.topic).or_default() += 1;
             }
@@ -146,18 +143,17 @@ impl<'a> Case<'a> {
         own: Option<Precedent>,
     ) -> Option<Verdict<'d>> {
         let relation = self.relation(&deed, target);
-        let trusted = relation.filter(|one| self.is_trusted(deed.concern, *one));
-        let precedent = self.precedent(&deed, target, own, trusted);
+        let precedent = self.precedent(&deed, target, own);
         let is_widespread = deed.has_spread || precedent == Precedent::Shared;
         let importance = self.importance(&deed, target, is_widespread);
-        let severity =
-            severity(deed.concern, Weights { precedent, importance, relation: trusted })?;
+        let grade = grade(deed.concern, Weights { precedent, importance, relation })?;
+        let severity = grade.severity(self.state.has(Feature::Paging));
         let is_protected = self.at_stake(&deed, target).is_some_and(Role::is_protected);
         let harm = deed.concern.can.harm().filter(|_| is_protected);
         let is_change = deed.concern.can == Ability::Connect
-            && (trusted.is_some() || precedent == Precedent::Shared)
+            && (relation.is_some() || precedent == Precedent::Shared)
             && !is_administration(&deed.used.latest);
-        Some(Verdict { deed, precedent, relation, severity, harm, is_change })
+        Some(Verdict { deed, precedent, relation, grade, severity, harm, is_change })
     }
 
     fn is_watched(&self, deed: &Deed<'_>) -> bool {
@@ -169,8 +165,8 @@ impl<'a> Case<'a> {
         }
     }
 
-    /// The precedents that are about this very target.
-    fn plain_precedent(&self, deed: &Deed<'_>) -> Option<Precedent> {
+    /// Whether the host, or enough others, usually do this to this very target, in about this amount.
+    fn is_plainly_usual(&self, deed: &Deed<'_>) -> bool {
         let Deed { concern, used, .. } = deed;
         let is_own = match concern.amount {
             None => self.is_usual(used),
@@ -183,12 +179,7 @@ impl<'a> Case<'a> {
             concern.common_with,
             self.now,
         );
-        match is_own {
-            true => Some(Precedent::SameTarget),
-            false => common
-                .any(|key| deed.is_within(self.baseline.peak(key)))
-                .then_some(Precedent::Common),
-        }
+        is_own || common.any(|key| deed.is_within(self.baseline.peak(key)))
     }
 
     /// Whether an amount belongs to the learning period. Rows do not divide the day on which that ends.
@@ -236,7 +227,6 @@ impl<'a> Case<'a> {
         deed: &Deed<'_>,
         target: Option<Target>,
         own: Option<Precedent>,
-        relation: Option<Relation>,
     ) -> Precedent {
         // That one computer may call a medical device says nothing about the others.
         let has_peers = |target: &Target| {
@@ -250,21 +240,12 @@ impl<'a> Case<'a> {
             self.baseline.usual(key, self.now).any(|user| user.id != self.host.id)
                 && deed.is_within(self.baseline.peak(key))
         });
-        // An installation explains as much again for a new host, or beside another relation.
-        let is_just_set_up = match relation {
-            Some(Relation::Installed) => !self.is_established(&self.host, deed.began()),
-            Some(_) => {
-                deed.concern.relations.contains(&Relation::Installed)
-                    && self.is_installed(deed, target)
-            }
-            None => false,
-        };
         match own {
             Some(Precedent::SameKindOfTarget) => Precedent::SameKindOfTarget,
             _ if !self.sharers(deed).is_empty() => Precedent::Shared,
             Some(similar) => similar,
             None if do_peers => Precedent::Similar,
-            None if is_just_set_up || self.lacks_history(deed, target) => Precedent::Unknown,
+            None if self.lacks_history(deed, target) => Precedent::Unknown,
             None => Precedent::None,
         }
     }
@@ -331,7 +312,6 @@ impl<'a> Case<'a> {
                     || self.role.is_protected()
                     || deed.used.lasting(deed.object).is_some()
             }),
-            Stake::MedicalActor => is_early || self.role.is_medical(),
             Stake::ProtectedActor => is_early || self.role.is_protected(),
         };
         match (is_widespread, is_protected, self.at_stake(deed, target)) {

@@ -113,9 +113,11 @@ impl Session {
         ))
     }
 
+    /// Where paths page, a session is at most a question.
     pub(crate) fn alert(
         &self,
         approvals: &[VendorApproval],
+        has_paths: bool,
         name: impl Fn(&End) -> String,
     ) -> Option<Alert> {
         let ((verdict, vendor), (device, remote), row) =
@@ -126,7 +128,7 @@ impl Session {
                 (Severity::Medium, format!("outside the maintenance windows of {}", vendor?))
             }
             Verdict::Unapproved => (
-                if remote.external { Severity::High } else { Severity::Medium },
+                if remote.external && !has_paths { Severity::High } else { Severity::Medium },
                 "without approval".to_owned(),
             ),
         };

@@ -4,7 +4,9 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use ipnet::IpNet;
+use wardmesh_common::net::is_public;
 use wardmesh_common::time::span;
+use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::settings::{
     Authorisation, DetectionSettings, HostRole, LearningPeriod,
 };
@@ -92,12 +94,12 @@ async fn set_learning(api: Api, asked: Asked, Body(new): Body<NewLearningPeriod>
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct HostAuthorisation {
-    /// Site ID. Without it, the address has the role at every site.
+    /// Site ID. Without it, a private address has the role at its network's home, and a public one at every site.
     site: Option<String>,
     /// An IP address, or a prefix no wider than /24 (IPv6: /64).
     #[schema(example = "10.80.0.20")]
     address: String,
-    /// `scanner`, `monitoring`, `proxy`, `dhcp-server`, `dns-server`, `router` or `pump-server`.
+    /// `administration`, `scanner`, `monitoring`, `proxy`, `dhcp-server`, `dns-server`, `router` or `pump-server`.
     #[schema(example = "scanner")]
     role: String,
     /// Reason for the audit log.
@@ -135,14 +137,38 @@ impl HostAuthorisation {
     }
 }
 
+/// Moves the role of a private address to its network's home. Sites that reuse the range have other hosts there.
+fn at_home(api: &Api, asked: &Asked, host: Authorisation) -> Result<Authorisation, Problem> {
+    let Authorisation { site, prefix, .. } = &host;
+    if is_public(&prefix.addr()) {
+        return Ok(host);
+    }
+    let homes = api.view(asked).prefix_homes(site.as_ref(), *prefix);
+    let cause = match &Vec::from_iter(homes)[..] {
+        [home] => return Ok(Authorisation { site: Some(home.clone()), ..host }),
+        [] => format!("no site is known to have {prefix}"),
+        several => {
+            let names = Vec::from_iter(several.iter().map(SiteId::as_str));
+            format!("{prefix} is used at several sites ({})", names.join(", "))
+        }
+    };
+    Err(Problem::field("/site", format!("{cause}: name the site of this host")))
+}
+
 /// Authorise a scanner or server
 ///
-/// The acts that belong to its role raise only informational findings from now on.
+/// The acts that belong to its role raise no finding above low from now on.
 #[describe(tag = "findings", operation_id = "authorise_host",
     request_body = HostAuthorisation,
     responses((status = 204, description = "The host is authorised.")))]
 async fn authorise(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) -> Reply {
-    let intent = Intent::AuthoriseHost(host.read(&asked)?);
+    let new = at_home(&api, &asked, host.read(&asked)?)?;
+    if new.role == HostRole::Administration
+        && let Some(refusal) = api.view(&asked).needs_feature(Feature::Paging)
+    {
+        return Err(refusal.into());
+    }
+    let intent = Intent::AuthoriseHost(new);
     commit(&api, &asked, &host.reason, intent, ("site", host.site.unwrap_or_default())).await
 }
 
@@ -151,7 +177,12 @@ async fn authorise(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) 
     request_body = HostAuthorisation,
     responses((status = 204, description = "The authorisation is revoked.")))]
 async fn revoke(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) -> Reply {
-    let intent = Intent::RevokeHost(host.read(&asked)?);
+    let named = host.read(&asked)?;
+    let is_stored = api.view(&asked).rows::<DetectionSettings>().any(|settings| {
+        settings.site == named.site
+            && settings.hosts.iter().any(|one| (one.role, one.prefix) == (named.role, named.prefix))
+    });
+    let intent = Intent::RevokeHost(if is_stored { named } else { at_home(&api, &asked, named)? });
     let name = format!(
         "{} as {} at {}",
         host.address,

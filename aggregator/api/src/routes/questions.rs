@@ -111,6 +111,12 @@ impl QuestionWrite {
                 answer_at: "/site".to_owned(),
                 subject_at: "/prefix",
             },
+            Write::Role => Self {
+                path: "/detection/hosts",
+                body: json!({"site": site, "address": "", "role": answer, "reason": reason}),
+                answer_at: "/role".to_owned(),
+                subject_at: "/address",
+            },
             Write::Label(field) => Self {
                 path: "/devices/labels",
                 body: json!({"ids": [], "labels": {field.to_string(): answer, "reason": reason}}),

@@ -6,7 +6,7 @@ use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::changes::{Change, Changed, FindingChange, Transition};
 use wardmesh_domain::state::detection::findings::{Finding, Severity};
 use wardmesh_domain::state::detection::sinks::{Cursor, Filter, Topic};
-use wardmesh_domain::state::detection::steps::CHANGE_DIGEST;
+use wardmesh_domain::state::detection::steps::{CHANGE_DIGEST, PENDING_FINDINGS};
 
 use super::message::Message;
 
@@ -41,6 +41,14 @@ impl Reader {
         }
     }
 
+    /// The next entry, if it is the one at which this sink gets the pending findings.
+    pub(super) fn opening(&self, state: &State) -> Option<Change> {
+        let next = state.changes_after(self.cursor.change).next()?;
+        let Changed::Notice(notice) = &next.subject else { return None };
+        let is_own = next.tenant == self.tenant && notice.sink == self.sink;
+        (is_own && notice.id == PENDING_FINDINGS).then(|| next.clone())
+    }
+
     /// The mail to the people whom the next entry concerns. Call this before [`Self::step`].
     pub(super) fn assignment(&self, state: &State) -> Option<Message> {
         let next = state
@@ -59,7 +67,7 @@ impl Reader {
             && change.sites.iter().any(|site| self.sees(site));
         let step = state.finding(&self.tenant, change.id).filter(|_| is_news)?;
         let incident = state.incident_of(step).filter(|one| state.status_of(one).is_pending())?;
-        state.is_harmful_step(step).then_some(incident)
+        (state.weight(step) > 0 || state.is_harmful_step(step)).then_some(incident)
     }
 
     /// The incident's message, if the next entry makes one worse. People get it instead of the step's. Call this before [`Self::step`].
@@ -112,6 +120,7 @@ impl Reader {
                     .then(|| Message::exposure(self, state, change, exposure))
             }
             Changed::Audit(number) => self.audit(state, *number),
+            Changed::Notice(notice) if notice.id == PENDING_FINDINGS => None,
             Changed::Notice(notice) => {
                 let topic = match notice.sink {
                     Some(_) if notice.id == CHANGE_DIGEST => Topic::Findings,

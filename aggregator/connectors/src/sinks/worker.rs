@@ -1,15 +1,16 @@
 //! Serves one sink in order. Its cursor passes a message only after the receiver has accepted it, or it was set aside.
 
+use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::time::Duration;
 
-use wardmesh_common::id::TenantId;
+use wardmesh_common::id::{FindingId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::has_parts;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::changes::{Change, Changed, FindingChange, Transition};
-use wardmesh_domain::state::detection::sinks::Cursor;
-use wardmesh_domain::state::detection::sinks::{Progress, Sink, SinkType, Topic};
+use wardmesh_domain::state::detection::sinks::{Cursor, Progress, Sink, SinkType, Topic};
+use wardmesh_domain::state::detection::steps::is_question;
 
 use super::deferred::Deferred;
 use super::exposures::Current;
@@ -54,7 +55,9 @@ pub struct Worker {
     /// The time of the first step without anything to send.
     idle_from: Option<Timestamp>,
     /// The pending findings that Alertmanager is yet to be reminded of.
-    reminders: Vec<wardmesh_common::id::FindingId>,
+    reminders: Vec<FindingId>,
+    /// The pending findings that a new sink has yet to get, the most severe last. The cursor waits for them.
+    opening: Option<Vec<FindingId>>,
     /// The heartbeat and exposures that are due.
     repeats: Vec<Message>,
     is_reminding: bool,
@@ -84,6 +87,7 @@ impl Worker {
             refreshed_at: Timestamp::EPOCH,
             idle_from: None,
             reminders: Vec::new(),
+            opening: None,
             repeats: Vec::new(),
             is_reminding: false,
             deferred: Deferred::default(),
@@ -194,10 +198,19 @@ impl Worker {
             _ => BATCH_MAX,
         };
         while batch.len() < limit && !self.reader.is_at_end(&state()) {
+            let entry = self.reader.opening(&state());
+            let pending = entry.as_ref().and_then(|entry| self.next_pending(&state(), entry));
+            if let Some(id) = pending {
+                let message = self.render_pending(state(), id, entry.as_ref());
+                batch
+                    .extend(message.map(|one| Message { key: format!("{}_{id}", one.key), ..one }));
+                continue;
+            }
             let is_noise = |one: &Message| {
                 self.queue.is_digest()
                     && (one.kind == Kind::Finding(Transition::Updated)
                         || one.is_change()
+                        || is_question(&one.rule, one.severity)
                         || one.is_merge())
             };
             let state = state();
@@ -215,6 +228,35 @@ impl Worker {
         if self.queue.is_digest() {
             batch.retain(|message| !is_in_incident(&state, &self.reader.tenant, message));
         }
+    }
+
+    fn next_pending(&mut self, state: &State, opening: &Change) -> Option<FindingId> {
+        let left = self.opening.get_or_insert_with(|| {
+            let all = state.findings(&opening.tenant, None);
+            let pending = all.filter(|one| one.status.is_pending() && one.raised_at <= opening.at);
+            let ranked = BTreeSet::from_iter(pending.map(|one| (one.severity, one.id)));
+            ranked.into_iter().map(|(_, id)| id).collect()
+        });
+        left.pop()
+    }
+
+    /// The message about a finding as it is now: as new at a sink's opening, and otherwise as a reminder.
+    fn render_pending(
+        &self,
+        state: impl Deref<Target = State>,
+        id: FindingId,
+        opening: Option<&Change>,
+    ) -> Option<Message> {
+        let tenant = self.reader.tenant.clone();
+        let finding = state.finding(&tenant, id).filter(|one| state.status_of(one).is_pending())?;
+        let (number, at, transition) = match opening {
+            Some(entry) => (entry.number, entry.at, Transition::Created),
+            None => (0, finding.changed_at, Transition::Updated),
+        };
+        let subject = Changed::Finding(FindingChange::of(finding, transition));
+        let change = Change { number, tenant, at, subject };
+        let is_long = has_parts(&finding.rule);
+        unlock_if(is_long, state, |state| self.reader.render(state, &change))
     }
 
     fn remind<S: Deref<Target = State>>(&mut self, state: impl Fn() -> S) -> Vec<Message> {
@@ -253,17 +295,7 @@ impl Worker {
         while batch.len() < BATCH_MAX
             && let Some(id) = self.reminders.pop()
         {
-            let state = state();
-            let Some(finding) =
-                state.finding(tenant, id).filter(|one| state.status_of(one).is_pending())
-            else {
-                continue;
-            };
-            let subject = Changed::Finding(FindingChange::of(finding, Transition::Updated));
-            let change =
-                Change { number: 0, tenant: tenant.clone(), at: finding.changed_at, subject };
-            let is_long = has_parts(&finding.rule);
-            batch.extend(unlock_if(is_long, state, |state| self.reader.render(state, &change)));
+            batch.extend(self.render_pending(state(), id, None));
         }
         batch
     }

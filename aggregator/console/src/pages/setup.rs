@@ -16,12 +16,12 @@ use crate::prelude::*;
 const STEPS: [(&str, &str, &str); 15] = [
     ("site", "Name your site", "Findings, mail and reports use this name."),
     ("traffic", "Receive traffic", "Wardmesh finds devices in mirrored traffic. It never scans them."),
+    ("mail", "Connect mail", "An intrusion then wakes somebody. Mail also brings each day's questions, assigned work and the report."),
     ("networks", "List your networks", "With the subnets listed, one that no sensor sees shows as a blind spot."),
     ("equipment", "Import the equipment list", "An export of your CMMS adds models, versions, owners and devices that are offline."),
     ("look-alikes", "Name your fleets", "Most pumps, beds and cabinets never name themselves. After a day of traffic, one answer names each fleet."),
     ("feeds", "Load the vulnerability feeds", "Advisories, CVE records and known exploits, now and daily."),
     ("scanners", "Name your own scanners", "Their scans then raise no alarm."),
-    ("mail", "Connect mail", "For findings, assigned work and the scheduled report."),
     ("network", "Open the console to colleagues", "Other computers and remote sensors then reach this server, over HTTPS."),
     ("certificate", "Add your HTTPS certificate", "With a certificate from your own CA, browsers show no warning."),
     ("people", "Invite your colleagues", "Each signs in with two factors, and is told of their work."),

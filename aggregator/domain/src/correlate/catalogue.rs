@@ -72,6 +72,12 @@ pub struct Definition {
     /// Its targets are the devices that it reached.
     pub(crate) has_many_targets: bool,
     pub(crate) is_expectable: bool,
+    /// A medium finding is a question.
+    pub(crate) asks: bool,
+    /// A medium finding adds to the weight of its path.
+    pub(crate) has_weight: bool,
+    /// Harmless work looks the same, so one signal is at most medium from apply version 7 on.
+    pub(crate) has_twin: bool,
     job: Option<&'static str>,
     since: u16,
 }
@@ -94,6 +100,14 @@ impl Definition {
         self.step.map(|(tactic, _)| tactic)
     }
 
+    pub(crate) fn is_scan(&self) -> bool {
+        self.is_act() && self.tactic() == Some(Discovery)
+    }
+
+    pub(crate) fn is_task(&self) -> bool {
+        self.grouping == Task
+    }
+
     /// The role of an authorised host that most often explains its findings.
     pub const fn job(&self) -> Option<&'static str> {
         self.job
@@ -105,7 +119,19 @@ impl Definition {
     }
 
     const fn step(self, tactic: Tactic, words: &'static str) -> Self {
-        Self { step: Some((tactic, words)), ..self }
+        Self { step: Some((tactic, words)), asks: true, has_weight: true, ..self }
+    }
+
+    const fn asking(self) -> Self {
+        Self { asks: true, ..self }
+    }
+
+    const fn without_weight(self) -> Self {
+        Self { has_weight: false, ..self }
+    }
+
+    const fn with_twin(self) -> Self {
+        Self { has_twin: true, ..self }
     }
 
     const fn outbound(self) -> Self {
@@ -141,6 +167,9 @@ const fn rule(
         is_outbound: false,
         has_many_targets: false,
         is_expectable: matches!(grouping, Act | Behaviour),
+        asks: false,
+        has_weight: false,
+        has_twin: false,
         job: None,
         since: 2,
     }
@@ -175,15 +204,18 @@ pub(crate) const CATALOGUE: &[Definition] = &[
         "exchanged unencrypted {protocol} with {peer} on the internet",
     )
     .step(Exfiltration, "exchanged clinical data with the internet")
+    .with_twin()
     .expectable(),
     rule("dicom-refusals", Medium, Act, "had repeated DICOM associations rejected by {peer}")
         .job_of("monitoring"),
     rule("dicom-title-sweep", High, Act, "guessed DICOM AE titles on {ports} of {peer}")
         .step(Discovery, "guessed DICOM AE titles")
+        .with_twin()
         .job_of("scanner"),
     rule("hard-coded-peer", High, Site, "contacted a known hard-coded address"),
     rule("host-scan", High, Act, "scanned {ports} on many hosts")
         .step(Discovery, "scanned the network")
+        .with_twin()
         .job_of("scanner"),
     rule("inventory-full", High, Site, "were refused or evicted: the inventory is full"),
     rule("legacy-protocol", Low, Site, "used an insecure legacy protocol"),
@@ -191,8 +223,9 @@ pub(crate) const CATALOGUE: &[Definition] = &[
         .step(CredentialAccess, "spoofed host names"),
     rule("new-device", Low, Site, "appeared for the first time"),
     rule("new-model", Low, Site, "introduced a model that is new to the fleet"),
-    rule("new-outside-peer", Medium, Site, "contacted an internet host that is new to the fleet"),
-    rule("new-service", Medium, Site, "used a new protocol or port"),
+    rule("new-outside-peer", Medium, Site, "contacted an internet host that is new to the fleet")
+        .asking(),
+    rule("new-service", Medium, Site, "used a new protocol or port").asking(),
     rule("new-site-peer", Low, Site, "contacted an internet host that is new to the site"),
     rule("new-tls-client", Low, Site, "used a TLS client that is new to the fleet"),
     rule("other-dns-servers", High, Act, "advertised unexpected DNS servers")
@@ -200,9 +233,11 @@ pub(crate) const CATALOGUE: &[Definition] = &[
     rule("policy-violated", Medium, Site, "violated a network policy"),
     rule("port-scan", High, Act, "scanned many ports of {peer}")
         .step(Discovery, "scanned ports")
+        .with_twin()
         .job_of("scanner"),
     rule("pump-server-changed", High, Act, "changed its pump server to {peer}")
-        .step(Impact, "changed its pump server"),
+        .step(Impact, "changed its pump server")
+        .with_twin(),
     rule("retired-device", Medium, Site, "remained active after retirement"),
     rule("second-dhcp-server", High, Act, "acted as an unexpected DHCP server")
         .step(CredentialAccess, "acted as a DHCP server")
@@ -215,6 +250,7 @@ pub(crate) const CATALOGUE: &[Definition] = &[
         .job_of("scanner"),
     behaviour("beacon", 3, CommandAndControl, "kept calling an internet host").outbound(),
     behaviour("connection-flood", 4, Impact, "flooded a host with connections")
+        .without_weight()
         .job_of("monitoring"),
     behaviour("device-impersonation", 3, DefenceEvasion, "took a device's MAC address"),
     behaviour("devices-silent", 3, Impact, "medical devices fell silent"),
@@ -224,6 +260,7 @@ pub(crate) const CATALOGUE: &[Definition] = &[
     behaviour("dns-tunnel", 3, CommandAndControl, "tunnelled through DNS").outbound(),
     behaviour("fhir-harvesting", 5, Collection, "harvested health records"),
     behaviour("first-access", 4, LateralMovement, "used unfamiliar services")
+        .without_weight()
         .many_targets()
         .job_of("monitoring"),
     behaviour("first-write", 5, LateralMovement, "wrote to an unfamiliar share"),
@@ -233,7 +270,7 @@ pub(crate) const CATALOGUE: &[Definition] = &[
     behaviour("password-attack", 3, CredentialAccess, "tried passwords").job_of("scanner"),
     behaviour("remote-administration", 3, LateralMovement, "administered other hosts")
         .many_targets()
-        .job_of("scanner"),
+        .job_of("administration"),
     behaviour("remote-control-tool", 3, CommandAndControl, "used a remote control tool").outbound(),
     behaviour("ticket-harvesting", 4, CredentialAccess, "collected service tickets"),
     behaviour("unusual-transfer", 4, Collection, "copied much data"),
@@ -241,7 +278,7 @@ pub(crate) const CATALOGUE: &[Definition] = &[
     task("admin-token-used", 4),
     task("audit-undelivered", 2),
     task("backup-failing", 4),
-    task("bulk-dicom-transfer", 2).step(Collection, "sent many images to a new peer"),
+    task("bulk-dicom-transfer", 2).step(Collection, "sent many images to a new peer").expectable(),
     task("capacity-low", 2),
     task("connector-failing", 2),
     task("feeds-failing", 6),
@@ -259,8 +296,9 @@ pub(crate) const CATALOGUE: &[Definition] = &[
     task("sign-in-wrong-codes", 4),
     task("sink-failing", 2),
     task("unapproved-remote-access", 2)
-        .step(LateralMovement, "used remote access without approval"),
-    task("unusual-outbound-volume", 2).step(Exfiltration, "sent far more than usual"),
+        .step(LateralMovement, "used remote access without approval")
+        .expectable(),
+    task("unusual-outbound-volume", 2).step(Exfiltration, "sent far more than usual").expectable(),
 ];
 
 pub fn find(name: &str) -> Option<&'static Definition> {

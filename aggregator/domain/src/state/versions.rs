@@ -63,6 +63,8 @@ pub enum Feature {
     SpoolsAccounted,
     /// A device in a guest network keeps none of the names that it asked for.
     GuestPrivacy,
+    /// Paths page, a lone act with a harmless twin is a question, and a new sink gets the pending findings.
+    Paging,
 }
 
 impl Feature {
@@ -92,6 +94,7 @@ impl Feature {
             | Self::DataPeriods
             | Self::SpoolsAccounted
             | Self::GuestPrivacy
+            | Self::Paging
             | Self::RedundantHosts => 7,
         }
     }

@@ -1,5 +1,9 @@
 //! Decides whether a command stays within the caller's scope.
 
+use std::collections::BTreeSet;
+
+use ipnet::IpNet;
+use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::receipt::Receipt;
@@ -50,6 +54,14 @@ impl View<'_> {
     /// The refusal of a feature that the cluster's apply version lacks.
     pub fn needs_feature(&self, feature: Feature) -> Option<Error> {
         self.state.needs_feature(feature).map(upgrade_needed)
+    }
+
+    /// The sites at which a role for a private prefix could be meant. A home out of reach is replaced by the named site.
+    pub fn prefix_homes(&self, site: Option<&SiteId>, prefix: IpNet) -> BTreeSet<SiteId> {
+        let homes = self.state.prefix_homes(self.tenant(), site, prefix).into_iter();
+        homes
+            .filter_map(|home| if self.principal.sees(&home) { Some(home) } else { site.cloned() })
+            .collect()
     }
 
     fn reaches(&self, decision: &Decision) -> bool {

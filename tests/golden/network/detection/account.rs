@@ -130,7 +130,7 @@ fn the_host_on_which_an_intruder_ran_code_ranks_with_its_incident() {
 }
 
 #[test]
-fn people_hear_again_when_files_change_data_leaves_or_a_medical_device_is_reached() {
+fn people_hear_again_of_each_step_that_has_weight_or_reaches_a_medical_device() {
     let at = morning().plus(hours(3));
     let share = flow(at, PC, ("10.20.0.70", 445, "smb"), [900_000, 9_000]);
     let search = flow(at, PC, ("10.20.0.10", 88, "kerberos"), [9_000, 9_000]);
@@ -144,7 +144,8 @@ fn people_hear_again_when_files_change_data_leaves_or_a_medical_device_is_reache
             flow(at, PC, ("10.20.1.21", 443, "tls"), [900, 900]),
             vec!["used an unfamiliar service on an infusion pump"],
         ),
-        (counted(&search, "service-tickets", [30, 0]), vec![]),
+        (counted(&search, "service-tickets", [30, 0]), vec!["collected many service tickets"]),
+        (flow(at, PC, ("10.20.3.33", 8_443, "tls"), [900, 900]), vec![]),
     ] {
         let mut cluster = zoned("office");
         let mut mailbox = Mailbox::of(&cluster, json!({"min_severity": "high"}));
@@ -175,7 +176,8 @@ fn a_merged_incident_is_not_announced_as_resolved() {
     let upload = from_other(4, ("198.19.5.5", 443, "tls"), 900_000_000);
     play(&mut cluster, &[from_other(3, ("10.20.0.25", 22, "ssh"), 9_000), upload.clone()]);
     assert_eq!(cluster.list("findings?rule=incident&status=open").len(), 2);
-    let at = morning().plus(hours(5));
+    // The step that joins the two arrives late.
+    let at = morning().plus(Duration::from_mins(150));
     play(&mut cluster, &[flow(at, PUMP_SERVER, ("10.20.3.36", 5_985, "http"), [9_000, 9_000])]);
     play(&mut cluster, &later(&[upload], hours(2)));
     assert_eq!(cluster.list("findings?rule=incident&status=resolved").len(), 1);

@@ -2,6 +2,7 @@
 
 use wardmesh_common::random::SplitMix64;
 
+use super::paging::list_host;
 use super::severity::{HOSPITAL, intrusion, morning};
 use super::*;
 
@@ -29,47 +30,22 @@ fn with_name(mut event: Event, name: &str) -> Event {
 }
 
 #[test]
-fn an_update_server_may_install_on_the_computers_that_poll_it() {
+fn a_listed_update_server_may_install_on_all_but_domain_controllers() {
     let push = events("alarms/software-pushed-to-computers");
-    let cluster = after(&COMMUNITY, &[&push]);
-    assert_eq!(cluster.alarms(), [""; 0]);
-    assert_eq!(open(&cluster, "remote-administration"), ["low"]);
-
-    let at = push[0].observed_at.minus(hours(2));
-    let calls = (0..40).map(|minute| {
-        flow(
-            at.plus(Duration::from_mins(minute)),
-            UPDATE_SERVER,
-            ("198.18.9.9", 443, "tls"),
-            [900, 900],
-        )
-    });
-    let mut intruded = Vec::from_iter(calls);
-    intruded.push(flow(
-        at.plus(hours(1)),
-        UPDATE_SERVER,
-        ("10.20.0.10", 3_389, "rdp"),
-        [90_000, 900_000],
-    ));
-    let relabelled = |ip: &str, class: &str| {
+    assert_eq!(open(&after(&COMMUNITY, &[&push]), "remote-administration"), ["high"]);
+    for (class, expected) in [
+        ("workstation", vec!["low"]),
+        ("ultrasound", vec!["low"]),
+        ("domain-controller", vec!["high", "low"]),
+    ] {
         let mut cluster = COMMUNITY.learned();
-        cluster.post(&format!("devices/labels?ip={ip}"), &json!({"labels": {"class": class}}));
+        list_host(&cluster, UPDATE_SERVER);
+        cluster.post("devices/labels?ip=10.20.40.133", &json!({"labels": {"class": class}}));
         play(&mut cluster, &push);
         cluster.offline.settle();
-        cluster
-    };
-    for (cluster, why) in [
-        (relabelled(UPDATE_SERVER, "domain-controller"), "a domain controller"),
-        (relabelled("10.20.40.133", "domain-controller"), "on a domain controller"),
-        (relabelled("10.20.40.133", "ultrasound"), "on a medical device"),
-        (after(&COMMUNITY, &[&intruded, &push]), "it is in an incident"),
-    ] {
-        let found = open(&cluster, "remote-administration");
-        assert!(
-            found.contains(&"high".to_owned()) && !found.contains(&"low".to_owned()),
-            "{why}: {:?}",
-            cluster.alarms()
-        );
+        let mut found = open(&cluster, "remote-administration");
+        found.sort();
+        assert_eq!(found, expected, "{class}: {:?}", cluster.alarms());
     }
 }
 
@@ -92,7 +68,7 @@ fn calls_are_one_low_finding_until_they_outlast_a_meeting_or_return() {
 fn a_reading_station_may_join_a_call_and_a_scanner_may_not() {
     let call = events("alarms/video-call-on-new-service");
     let caller = call.iter().find(|one| one.kind == EventKind::Flow).unwrap().device.ip.unwrap();
-    for (class, expected) in [("imaging-workstation", "low"), ("ct-scanner", "high")] {
+    for (class, expected) in [("imaging-workstation", "low"), ("ct-scanner", "medium")] {
         let mut cluster = COMMUNITY.learned();
         cluster.post(&format!("devices/labels?ip={caller}"), &json!({"labels": {"class": class}}));
         play(&mut cluster, &call);
@@ -102,15 +78,15 @@ fn a_reading_station_may_join_a_call_and_a_scanner_may_not() {
 }
 
 #[test]
-fn one_session_of_a_visitor_or_from_the_vpn_may_be_an_engineers() {
+fn one_session_of_a_visitor_or_from_the_vpn_is_a_question_and_two_page() {
     const SCANNER: &str = "10.20.2.21";
     for (source, targets, expected) in [
         ("10.20.2.200", &[SCANNER][..], "medium"),
         ("10.50.0.7", &[SCANNER], "medium"),
         ("10.20.2.200", &[SCANNER, "10.20.2.22"], "high"),
         ("10.50.0.7", &[SCANNER, ARCHIVE], "high"),
-        ("10.50.0.7", &["10.20.0.10"], "high"),
-        ("10.20.3.200", &[SCANNER], "high"),
+        ("10.50.0.7", &["10.20.0.10"], "medium"),
+        ("10.20.3.200", &[SCANNER], "medium"),
     ] {
         let mut cluster = HOSPITAL.learned();
         cluster.post("networks", &json!({"site": "a", "prefix": "10.50.0.0/24", "zone": "vpn"}));
@@ -120,13 +96,15 @@ fn one_session_of_a_visitor_or_from_the_vpn_may_be_an_engineers() {
                 &[flow(morning(), source, (target, 3_389, "rdp"), [90_000, 900_000])],
             );
         }
-        assert_eq!(open(&cluster, "remote-administration"), [expected], "{source} {targets:?}");
+        let gravest = open(&cluster, "remote-administration").into_iter().min();
+        assert_eq!(gravest.as_deref(), Some(expected), "{source} {targets:?}");
     }
 }
 
 #[test]
-fn a_search_for_printers_in_one_subnet_is_medium() {
-    for (port, subnets, expected) in [(9_100, 1, "medium"), (9_100, 2, "high"), (445, 1, "high")] {
+fn a_search_for_printers_is_a_question() {
+    for (port, subnets, expected) in [(9_100, 1, "medium"), (9_100, 2, "medium"), (445, 1, "high")]
+    {
         let attempts = (0..60).map(|host| {
             let target = format!("10.20.{}.{}", 8 + host % subnets, 100 + host);
             let mut event = flow(morning(), "10.20.3.35", (&target, port, ""), [60, 0]);
@@ -139,7 +117,7 @@ fn a_search_for_printers_in_one_subnet_is_medium() {
 }
 
 #[test]
-fn a_scan_does_not_make_a_step_of_what_its_target_did_before() {
+fn a_scan_makes_no_step_of_what_its_target_does() {
     let uploads = |hour| {
         flow(
             morning().plus(hours(hour)),
@@ -160,11 +138,11 @@ fn a_scan_does_not_make_a_step_of_what_its_target_did_before() {
     let cluster = after(&HOSPITAL, &[&[uploads(0)], &scan, &[uploads(4)]]);
     assert_eq!(open(&cluster, "incident"), [""; 0], "{:?}", cluster.alarms());
     let cluster = after(&HOSPITAL, &[&scan, &[uploads(4)]]);
-    assert_eq!(open(&cluster, "incident"), ["high"], "{:?}", cluster.alarms());
+    assert_eq!(open(&cluster, "incident"), [""; 0], "{:?}", cluster.alarms());
 }
 
 #[test]
-fn an_administrators_visit_excuses_no_upload_from_the_archive() {
+fn a_listed_hosts_visit_excuses_no_upload_from_the_archive() {
     let visit = flow(morning(), JUMP_HOST, (ARCHIVE, 22, "ssh"), [9_000, 9_000]);
     let call = |minute, bytes| {
         let at = morning().plus(Duration::from_mins(minute));
@@ -175,11 +153,13 @@ fn an_administrators_visit_excuses_no_upload_from_the_archive() {
     rhythm
         .attributes
         .push(Attribute { key: "signal.object".into(), values: vec!["drop.example".to_owned()] });
-    let mut cluster = after(&HOSPITAL, &[&[visit], &calls, &[rhythm]]);
+    let mut cluster = HOSPITAL.learned();
+    list_host(&cluster, JUMP_HOST);
+    play(&mut cluster, &[vec![visit], calls, vec![rhythm]].concat());
     assert_eq!(open(&cluster, "beacon"), ["medium"], "it may be new software");
     play(&mut cluster, &[call(30, 150_000_000)]);
-    assert_eq!(open(&cluster, "unusual-upload"), ["high"]);
-    assert_eq!(open(&cluster, "incident"), ["critical"]);
+    assert_eq!(open(&cluster, "unusual-upload"), ["medium"]);
+    assert_eq!(open(&cluster, "incident"), [""; 0], "both are about one connection");
 }
 
 #[test]

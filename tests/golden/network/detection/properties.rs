@@ -116,6 +116,7 @@ fn a_harmless_change_never_raises_an_incident() {
         let mut parts: Vec<_> = changes.iter().chain([&intrusion]).collect();
         parts.sort_by_cached_key(|_| random.roll(1_000));
         let mut cluster = HOSPITAL.learned();
+        super::paging::list_host(&cluster, "10.20.0.90");
         for part in parts {
             play(&mut cluster, part);
             assert!(

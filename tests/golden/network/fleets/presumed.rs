@@ -21,9 +21,12 @@ fn attacks_on_unnamed_pumps_have_the_severity_of_those_on_named_ones() {
     });
     assert_eq!(presumed, named);
     let count = |start: &str| presumed.iter().filter(|line| line.starts_with(start)).count();
-    let counts =
-        ["high remote-administration", "high unapproved-remote-access", "medium new-outside-peer"]
-            .map(count);
+    let counts = [
+        "medium remote-administration",
+        "medium unapproved-remote-access",
+        "medium new-outside-peer",
+    ]
+    .map(count);
     assert_eq!(counts, [2, 1, 1], "{presumed:#?}");
 }
 

@@ -29,5 +29,5 @@ fn completed_handshakes_are_a_scan_and_no_session() {
 fn a_firewall_that_completes_handshakes_makes_no_device_and_hides_no_scan() {
     let cluster = Cluster::of(&events("syn-proxy"));
     assert_eq!(cluster.list("devices?ip=10.85.9.0/24").len(), 5);
-    assert_eq!(cluster.alarms(), ["high host-scan a 10.85.0.99"]);
+    assert_eq!(cluster.alarms(), ["medium host-scan a 10.85.0.99"]);
 }

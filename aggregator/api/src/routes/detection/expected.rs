@@ -22,7 +22,7 @@ pub(super) struct ExpectationReason {
 
 /// Mark a finding's behaviour as expected
 ///
-/// Resolves the finding. Its rule no longer reports this source for these targets, but still for others.
+/// Resolves the finding. Its rule no longer reports this source for these targets, and no other rule asks about them.
 #[describe(tag = "findings", operation_id = "expect_behaviour",
     params(("id" = String, Path, description = "Finding ID.")),
     request_body = ExpectationReason,
@@ -64,7 +64,7 @@ pub(super) struct ExpectedBehaviour {
     site: String,
     /// Detection rule.
     rule: String,
-    /// Device ID or address; empty for a rule without a source.
+    /// Device ID, address or VPN pool; empty for a rule without a source.
     source: String,
     /// Name of the source.
     source_name: String,

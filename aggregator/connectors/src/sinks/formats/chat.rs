@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::text::{body, by_urgency, fields, headline, subject};
+use super::text::{body, by_urgency, fields, first_changes, headline, subject};
 use crate::sinks::message::Message;
 
 /// Slack takes 50 blocks, and a message here has three.
@@ -39,8 +39,9 @@ fn fitted(
 pub(super) fn slack(batch: &[Message]) -> Value {
     let blocks = |message: &Message| {
         let link = json!({"type": "mrkdwn", "text": format!("<{}|Open in Wardmesh>", escaped(&message.link))});
+        let changes = Vec::from_iter(first_changes(message)).join("\n");
         vec![
-            section(&format!("{}\n{}", headline(message), body(message))),
+            section(&format!("{}\n{}{changes}", headline(message), body(message))),
             json!({"type": "context", "elements": [link]}),
             json!({"type": "divider"}),
         ]
@@ -72,6 +73,7 @@ pub(super) fn teams(batch: &[Message]) -> Value {
         items.extend(
             fields(message).iter().map(|(label, text)| paragraph(&format!("{label}: "), text)),
         );
+        items.extend(first_changes(message).map(|text| paragraph("", &text)));
         let open =
             json!({"type": "Action.OpenUrl", "title": "Open in Wardmesh", "url": message.link});
         items.push(json!({"type": "ActionSet", "actions": [open]}));

@@ -14,6 +14,7 @@ use crate::sinks::message::{Kind, Message};
 /// Messages that a mail shows in full. Each further one has its headline and link.
 const DETAILED_MAX: usize = 50;
 
+const CHAT_LINES_MAX: usize = 10;
 const HOSTS_MAX: usize = 8;
 const PORTS_MAX: usize = 16;
 const FIELD_BYTES_MAX: usize = 600;
@@ -150,7 +151,15 @@ pub(super) fn body(message: &Message) -> String {
     fields(message).iter().map(|(label, text)| format!("{label}: {text}\n")).collect()
 }
 
-/// The lines that only mail has: a day's changes, and the rows that entered a view.
+/// The first lines of a daily digest, for chat.
+pub(super) fn first_changes(message: &Message) -> impl Iterator<Item = String> {
+    let facts = message.facts.as_object().into_iter().flatten();
+    let changes =
+        facts.filter(|(name, _)| name.split_once('.').is_some_and(|(list, _)| list == CHANGE));
+    changes.take(CHAT_LINES_MAX).map(|(_, title)| line(&format!("- {}", plain(title)), 200))
+}
+
+/// The whole lists, which only mail has: a daily digest, and the rows that entered a view.
 fn lists(message: &Message) -> String {
     let facts = message.facts.as_object().into_iter().flatten();
     let changes = facts.filter_map(|(name, title)| {

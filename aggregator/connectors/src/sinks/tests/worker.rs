@@ -147,6 +147,26 @@ fn mail_gets_changes_only_in_the_daily_digest() {
 }
 
 #[test]
+fn a_new_webhook_gets_each_pending_finding_also_across_a_leader_change() {
+    let mut fleet = Fleet::at(&["north"]);
+    for (title, severity) in
+        [("lesser", Severity::Medium), ("closed", Severity::High), ("grave", Severity::High)]
+    {
+        raise(&mut fleet, title, severity);
+    }
+    resolve(&mut fleet, "closed");
+    let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
+    let first = step(&mut worker, &fleet, true).0;
+    checkpoint(&worker, &mut fleet);
+    let mut worker = Worker::new(stored(&fleet), String::new());
+    let all = Vec::from_iter((0..5).flat_map(|_| step(&mut worker, &fleet, true).0));
+    assert_eq!(Vec::from_iter(all.iter().map(|one| one.title.as_str())), ["grave", "lesser"]);
+    assert!(first[0].key == all[0].key && all[0].key != all[1].key);
+    checkpoint(&worker, &mut fleet);
+    assert_eq!(stored(&fleet).backlog(&fleet.state), 0);
+}
+
+#[test]
 fn alertmanager_is_reminded_of_pending_findings() {
     let mut fleet = Fleet::at(&["north"]);
     ["open", "closed"].iter().for_each(|title| raise(&mut fleet, title, Severity::High));

@@ -114,6 +114,7 @@ pub(super) fn offer(page: &Page, finding: &Value) -> Html {
         return html! {};
     }
     let label = match role {
+        "administration" => "This is our administration host",
         "monitoring" => "This is our monitoring server",
         "dhcp-server" => "This is our DHCP server",
         "router" => "This is our router",
@@ -123,7 +124,7 @@ pub(super) fn offer(page: &Page, finding: &Value) -> Html {
     ui::disclosure(label, page.form(Link::console("/findings").join(finding["id"].text()).join("authorise"), html! {
         p.muted { "Resolves this finding. From now on, " (address) " raises no alarm at this site for that job." }
         (ui::hidden("address", address)) (ui::hidden("role", role)) (ui::hidden("site", super::only_site(finding)))
-        (parts::reason().required().text())
+        (parts::reason().value(label).required().text())
         button { (label) }
     }))
 }

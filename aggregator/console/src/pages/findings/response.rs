@@ -155,9 +155,10 @@ pub(super) fn actions(page: &Page, finding: &Value, choices: &Owners) -> Html {
         @if finding["expectable"].flag() && page.may("POST", "/findings/{id}/expect") {
             (ui::disclosure("Mark as expected", page.form(here.clone().join("expect"), html! {
                 p.muted {
-                    "Resolves this finding. The rule stops reporting "
-                    (if finding["detail"]["shared"].is_string() { "any host of this site" } else { "this source" })
-                    " for these targets, until you end that exception."
+                    "Did you or a colleague do this? This resolves the finding. "
+                    @if finding["detail"]["shared"].is_string() { "The rule stops reporting any host of this site for these targets" }
+                    @else { "No rule asks again about this source, or its VPN pool, and these targets" }
+                    ", until you end that exception."
                 }
                 (parts::reason().required().text())
                 button { "Mark as expected" }

@@ -18,8 +18,11 @@ async fn the_traffic_step_is_done_only_when_traffic_arrives() {
         (with_devices("blind"), "traffic"),
         (with_devices("ok").on("GET /faults", missing), "traffic"),
         (with_devices("ok").on("GET /setup", serve("local")), "site"),
-        (with_devices("ok").on("GET /setup", serve("north")), "networks"),
-        (with_devices("ok").on("GET /setup", json!({ "skipped": ["networks"] })), "equipment"),
+        (with_devices("ok").on("GET /setup", serve("north")), "mail"),
+        (
+            with_devices("ok").on("GET /setup", json!({ "skipped": ["mail", "networks"] })),
+            "equipment",
+        ),
     ] {
         api.get("/console/setup").await.assert_has(&format!("id=\"{next}\" aria-current=\"step\""));
     }

@@ -48,7 +48,7 @@ pub(super) fn of(page: &Page, step: &str, machine: &Value) -> Html {
             "contain" => (link("/segmentation", "Choose the networks")),
             "scanners" => @if page.may("POST", "/detection/hosts") {
                 (form(page, step, html! { div.filters {
-                    (Field::new("address", "Scanner's address").required().text()) (parts::any_site(page)) button.primary { "Add scanner" }
+                    (Field::new("address", "Scanner's address").required().text()) (parts::one_site(page)) button.primary { "Add scanner" }
                 } }))
             },
             "mail" => @if page.may("POST", "/sinks") { (mail(page, is_serve)) details { summary { "Use Microsoft 365" } (microsoft_mail(page, is_serve)) } },

@@ -1,6 +1,8 @@
 //! Behaviours that an analyst has marked as expected for a source and a target. Since apply version 3.
 
 use std::collections::BTreeSet;
+use std::net::IpAddr;
+use std::ops::Bound::{Included, Unbounded};
 
 use wardmesh_common::id::{DeviceId, FindingId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
@@ -8,14 +10,16 @@ use wardmesh_common::time::Timestamp;
 use super::alerts::{Alert, Endpoint, Facts};
 use super::exceptions::{self, Applied};
 use super::finding_devices::Role;
-use super::findings::Finding;
-use crate::correlate::catalogue;
-use crate::state::State;
+use super::findings::{Finding, Severity};
+use super::intrusions::READ_MAX;
+use super::steps::is_question;
+use crate::correlate::catalogue::{self, Tactic};
 use crate::state::actor::{Call, Handler, Scope, Scoped};
 use crate::state::receipt::Receipt;
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Removable};
 use crate::state::storage::text::{REASON_LENGTH_MAX, clipped, clipped_to};
+use crate::state::{Feature, State};
 
 /// The member of a finding's `detail` that names its targets, if they are no devices.
 pub const TARGET: &str = "target";
@@ -32,7 +36,7 @@ pub struct Expectation {
     tenant: TenantId,
     pub site: SiteId,
     pub rule: String,
-    /// A device ID or an address; empty for a rule without a source.
+    /// A device ID, an address or the prefix of a VPN pool; empty for a rule without a source.
     pub source: String,
     /// A device ID, an address, a domain or a service.
     pub target: String,
@@ -41,20 +45,23 @@ pub struct Expectation {
     pub by: String,
     pub reason: String,
     pub at: Timestamp,
+    /// It also covers the findings of other rules, up to medium. Since apply version 7.
+    pub covers_other_rules: bool,
 }
 
-record!(Expectation { tenant, site, rule, source, target, number, by, reason, at });
+record!(Expectation { tenant, site, rule, source, target, number, by, reason, at } trailing { covers_other_rules });
 
 impl Entity for Expectation {
     type Key = (TenantId, SiteId, Vec<String>);
     const KIND: u8 = 147;
 
     fn key(&self) -> Self::Key {
-        (
-            self.tenant.clone(),
-            self.site.clone(),
-            vec![self.rule.clone(), self.source.clone(), self.target.clone()],
-        )
+        let [rule, source, target] = [&self.rule, &self.source, &self.target].map(String::clone);
+        let parts = match self.covers_other_rules {
+            true => vec![String::new(), source, target, rule],
+            false => vec![rule, source, target],
+        };
+        (self.tenant.clone(), self.site.clone(), parts)
     }
 }
 
@@ -122,9 +129,10 @@ impl State {
         else {
             return Receipt::NotFound;
         };
+        let is_task = catalogue::find(&finding.rule).is_some_and(|rule| rule.is_task());
         let Some(facts) = self
             .context_of(&finding)
-            .filter(|_| is_expectable(&finding.rule))
+            .filter(|_| is_expectable(&finding.rule) && (!is_task || self.has(Feature::Paging)))
             .map(|context| context.facts.clone())
         else {
             return Receipt::Refused(format!(
@@ -138,23 +146,67 @@ impl State {
                 "the limit of {EXPECTATIONS_MAX} expected behaviours is reached: withdraw unused ones"
             ));
         }
+        let source = self.expected_source(&finding, site, &facts);
+        let covers_other_rules = self.has(Feature::Paging) && !source.is_empty();
         for target in all {
             self.tables.expectations.insert(Expectation {
                 tenant: finding.cause.tenant.clone(),
                 site: site.clone(),
                 rule: finding.rule.clone(),
-                source: facts.source.and_then(name).unwrap_or_default(),
+                source: source.clone(),
                 target,
                 number: call.entry.index,
                 by: clipped(call.actor.by).to_owned(),
                 reason: clipped_to(call.actor.reason, REASON_LENGTH_MAX).to_owned(),
                 at: call.entry.at,
+                covers_other_rules,
             });
         }
-        for cause in self.incident_ending_with(&finding).into_iter().chain([finding.cause]) {
-            self.resolve_cause(&cause, "marked as expected");
+        let others = self.findings(call.actor.tenant, None).rev().take(READ_MAX);
+        let others = others.filter(|one| covers_other_rules && self.is_answered(one, site));
+        let answered = Vec::from_iter(others.filter(|one| one.id != *id).cloned());
+        for finding in answered.into_iter().chain([finding]) {
+            for cause in self.incident_ending_with(&finding).into_iter().chain([finding.cause]) {
+                self.resolve_cause(&cause, "marked as expected");
+            }
         }
         Receipt::Accepted
+    }
+
+    /// The name under which the acts of a finding's source are expected.
+    fn expected_source(&self, finding: &Finding, site: &SiteId, facts: &Facts) -> String {
+        let source = facts.source.and_then(name).unwrap_or_default();
+        if !self.has(Feature::Paging) {
+            return source;
+        }
+        let ip = facts.source.and_then(|end| end.ip).filter(|_| finding.severity < Severity::High);
+        let pool = ip.and_then(|ip| self.vpn_pool(&finding.cause.tenant, site, ip));
+        // Anybody may call a service that was published, so the answer is about its host.
+        let is_published = catalogue::find(&finding.rule).and_then(|rule| rule.tactic())
+            == Some(Tactic::InitialAccess);
+        let host = self.actor_of(finding).filter(|_| is_published);
+        pool.or(host.map(|id| id.to_string())).unwrap_or(source)
+    }
+
+    /// The prefix of the VPN pool that has an address. Its hosts get another one each day.
+    pub fn vpn_pool(&self, tenant: &TenantId, site: &SiteId, ip: IpAddr) -> Option<String> {
+        let pool = self.network_of(tenant, site, ip).filter(|network| network.zone == "vpn");
+        pool.map(|network| network.prefix.to_string())
+    }
+
+    /// Whether a finding is a pending question at a site, and all of its targets are expected.
+    fn is_answered(&self, finding: &Finding, site: &SiteId) -> bool {
+        let is_asked = finding.status.is_pending()
+            && is_question(&finding.rule, finding.severity)
+            && finding.own_sites().contains(site);
+        let Some(context) = is_asked.then(|| self.context_of(finding)).flatten() else {
+            return false;
+        };
+        let (place, source) = ((&finding.cause.tenant, site), context.facts.source);
+        let targets = self.targets_of(finding, &context.facts);
+        let act = (finding.rule.as_str(), finding.severity);
+        !targets.is_empty()
+            && targets.iter().all(|target| self.expectation(place, act, source, target).is_some())
     }
 
     fn targets_of(&self, finding: &Finding, facts: &Facts) -> BTreeSet<String> {
@@ -173,7 +225,7 @@ impl State {
     pub fn expectation(
         &self,
         (tenant, site): (&TenantId, &SiteId),
-        rule: &str,
+        (rule, severity): (&str, Severity),
         source: Option<Endpoint>,
         target: &str,
     ) -> Option<String> {
@@ -184,25 +236,36 @@ impl State {
             .and_then(|end| end.device)
             .into_iter()
             .flat_map(|id| self.merged_ids(tenant, id));
-        let mut sources =
-            members.map(|id| id.to_string()).chain([source.and_then(name).unwrap_or_default()]);
-        let row = sources.find_map(|source| {
-            let key = vec![rule.to_owned(), source, target.to_owned()];
-            self.tables.expectations.get(&(tenant.clone(), site.clone(), key))
+        let pool = source.and_then(|end| self.vpn_pool(tenant, site, end.ip?));
+        let own = [source.and_then(name).unwrap_or_default()];
+        let row = members.map(|id| id.to_string()).chain(own).chain(pool).find_map(|source| {
+            let key = |first: &str| {
+                let parts = [first, &source, target].map(str::to_owned);
+                (tenant.clone(), site.clone(), parts.to_vec())
+            };
+            let general = self.tables.expectations.range((Included(key("")), Unbounded));
+            let mut general = general.take_while(|row| {
+                (&row.tenant, &row.site, &row.source, &*row.target)
+                    == (tenant, site, &source, target)
+                    && row.covers_other_rules
+            });
+            let general = general.find(|row| row.rule == rule || severity < Severity::High);
+            general.or_else(|| self.tables.expectations.get(&key(rule)))
         });
         row.map(|row| exceptions::expected_id(row.number))
     }
 
     /// Whether all that a sensor's signal reports is expected. If so, that is counted. The behaviour rules check their own alerts.
-    pub(super) fn excuse_signal(&mut self, tenant: &TenantId, alert: &Alert) -> bool {
+    pub(in crate::state) fn excuse_signal(&mut self, tenant: &TenantId, alert: &Alert) -> bool {
         let Some(site) = alert.key.site.as_ref().filter(|_| self.tables.expectations.len() > 0)
         else {
             return false;
         };
         let (rule, source) = (&alert.key.rule, alert.facts.source);
         let targets = targets(rule, &alert.facts);
+        let act = (rule.as_str(), alert.severity);
         let ids =
-            targets.iter().map(|target| self.expectation((tenant, site), rule, source, target));
+            targets.iter().map(|target| self.expectation((tenant, site), act, source, target));
         let Some(ids) = ids.collect::<Option<BTreeSet<_>>>() else { return false };
         ids.into_iter().for_each(|id| self.count_exception(tenant, Applied { id, at: alert.at }));
         true

@@ -1,5 +1,7 @@
-//! Incidents: findings that share an acting host or a destination, or follow from a host that one of them reached.
-//! Since apply version 3.
+//! Incidents, which join the findings of one intrusion. Since apply version 3.
+//!
+//! From version 7 on, those are the findings of a path. Before, they share an acting host or a destination, or follow
+//! from a host that one of them reached.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::Included;
@@ -25,13 +27,14 @@ use crate::state::{Entry, Feature, State};
 const GAP_MAX: Duration = Duration::from_hours(7 * 24);
 
 /// The latest findings that are read, and the attacks among them that a finding is compared with.
-const READ_MAX: usize = 4_096;
+pub(super) const READ_MAX: usize = 4_096;
 const COMPARED_MAX: usize = 128;
 
 /// Further findings stay on their own.
-const PARTS_MAX: usize = 256;
+pub(super) const PARTS_MAX: usize = 256;
 
 pub(super) const SILENT: &str = "devices-silent";
+pub(super) const SESSION: &str = "remote-administration";
 
 /// One direction of the link between an incident and one of its findings.
 #[derive(Clone, Debug)]
@@ -61,7 +64,11 @@ pub(super) fn is_attack(rule: &str) -> bool {
 
 /// Whether a finding can link the findings of different hosts.
 fn is_link(finding: &Finding) -> bool {
-    finding.severity > Severity::Low || finding.rule == "remote-administration"
+    finding.severity > Severity::Low || finding.rule == SESSION
+}
+
+pub(super) fn are_close(one: &Finding, other: &Finding) -> bool {
+    one.first_seen.since(other.last_seen).max(other.first_seen.since(one.last_seen)) <= GAP_MAX
 }
 
 /// Whether a finding shows a harmful act on a protected host, or devices that fell silent.
@@ -114,7 +121,7 @@ impl State {
         self.tables.incident_links.remove(keys);
     }
 
-    fn is_step(&self, finding: &Finding) -> bool {
+    pub(super) fn is_step(&self, finding: &Finding) -> bool {
         (is_link(finding) || self.is_v4_or_later() && finding.severity == Severity::Low)
             && (!self.is_v4_or_later() || !finding.detail.contains_key(SHARED))
             && is_attack(&finding.rule)
@@ -126,7 +133,7 @@ impl State {
         self.context_of(finding)?.facts.source
     }
 
-    fn has_reached(&self, finding: &Finding, device: DeviceId) -> bool {
+    pub(super) fn has_reached(&self, finding: &Finding, device: DeviceId) -> bool {
         self.merged_ids(&finding.cause.tenant, device).any(|id| {
             self.member_rows(finding, Role::Reached, id)
                 .take_while(|row| row.device == id)
@@ -182,7 +189,7 @@ impl State {
                 .filter(|_| catalogue::find(&finding.rule).is_some_and(|one| one.is_outbound))
                 .cloned()
         };
-        one.first_seen.since(other.last_seen).max(other.first_seen.since(one.last_seen)) <= GAP_MAX
+        are_close(one, other)
             && (self.follows(one, other)
                 || self.follows(other, one)
                 || destination(one).is_some_and(|own| Some(own) == destination(other)))
@@ -190,6 +197,9 @@ impl State {
 
     /// The findings that are related to one, directly or through others, and are not yet in its incident.
     fn related<'a>(&'a self, finding: &'a Finding) -> Vec<&'a Finding> {
+        if self.has(Feature::Paging) {
+            return self.path_of(finding);
+        }
         let own = self.incident_of(finding).map(|incident| incident.id);
         let latest = || self.findings(&finding.cause.tenant, None).rev().take(READ_MAX);
         let is_other = |one: &&Finding| {
@@ -257,6 +267,9 @@ impl State {
         kept: Option<&Finding>,
     ) -> Option<Severity> {
         let before = kept.map(|kept| kept.severity);
+        if self.has(Feature::Paging) {
+            return self.grade_path(parts).max(before);
+        }
         if self.is_v4_or_later() {
             let pieces: Vec<_> = parts.iter().filter_map(|part| self.piece(part)).collect();
             return independence::grade(&pieces, self.has(Feature::WeighedHarm)).max(before);
@@ -299,6 +312,7 @@ impl State {
             .map(|one| (*one).clone())
             .collect();
         let is_critical = match self.has(Feature::WeighedHarm) {
+            _ if self.has(Feature::Paging) => false,
             true => least >= Severity::High && parts.iter().any(|one| is_harm(one)),
             false => joining.iter().chain([finding]).any(|one| self.is_clinical(one, least)),
         };

@@ -35,6 +35,7 @@ pub mod notices;
 mod outage_findings;
 pub mod outages;
 pub mod packet_links;
+mod paths;
 pub mod peer_groups;
 pub(super) mod raise;
 mod reach;

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_common::net::MacAddress;
+use wardmesh_common::net::{MacAddress, Transport};
 
 use super::alerts::Alert;
 use super::findings::{Cause, Finding, Severity};
+use super::learning::ADMINISTRATION_PORTS;
 use super::suppressions::Scope;
-use crate::correlate::{CAMPAIGN, CAMPAIGN_SITES_MIN, Verdict};
+use crate::correlate::{CAMPAIGN, CAMPAIGN_SITES_MIN, Verdict, catalogue};
 use crate::state::State;
 use crate::state::inventory::devices::Device;
 
@@ -67,6 +68,18 @@ impl Device {
 }
 
 impl Alert {
+    /// Lowers a signal that has a harmless twin to a question. A scan of administration ports, or by a medical device, has none.
+    pub fn ask_if_doubtful(&mut self, is_by_medical_device: bool) {
+        let Some(rule) = catalogue::find(&self.key.rule).filter(|rule| rule.has_twin) else {
+            return;
+        };
+        let is_of_administration = self.facts.transport != Some(Transport::Udp)
+            && self.facts.ports.iter().any(|port| ADMINISTRATION_PORTS.contains(port));
+        if !(rule.is_scan() && (is_by_medical_device || is_of_administration)) {
+            self.severity = self.severity.min(Severity::Medium);
+        }
+    }
+
     /// Lowers the alert to low severity, at which it feeds no campaign.
     pub(in crate::state) fn mark_routine(&mut self, explanation: &str) {
         self.severity = self.severity.min(Severity::Low);

@@ -1,5 +1,6 @@
 //! Detection settings: learning periods and authorised hosts, for one site or for all.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -36,6 +37,8 @@ pub enum HostRole {
     Router,
     /// A server of infusion pumps.
     PumpServer,
+    /// A host from which others are administered or updated. Since apply version 7.
+    Administration,
 }
 
 words!(HostRole {
@@ -46,6 +49,7 @@ words!(HostRole {
     DnsServer => "dns-server",
     Router => "router",
     PumpServer => "pump-server",
+    Administration => "administration",
 });
 
 /// A role for some addresses.
@@ -244,10 +248,43 @@ impl State {
         site: &SiteId,
         roles: &[HostRole],
     ) -> Authorised {
-        let hosts = self.settings_at(tenant, site).flat_map(|settings| &settings.hosts);
-        Authorised(
-            hosts.filter(|host| roles.contains(&host.role)).map(|host| host.prefix).collect(),
-        )
+        let all = self.tables.detection_settings.in_row_order().filter(|one| one.tenant == *tenant);
+        let hosts = all.flat_map(|settings| {
+            let holds = move |host: &&AuthorisedHost| {
+                let home = || self.far_home(Realm { tenant, site }, host.prefix.addr());
+                roles.contains(&host.role)
+                    && (settings.site.as_ref().is_none_or(|own| own == site)
+                        || home() == settings.site)
+            };
+            settings.hosts.iter().filter(holds)
+        });
+        Authorised(hosts.map(|host| host.prefix).collect())
+    }
+
+    /// The home of a prefix as one site sees it. Without a site, the homes of all that use the prefix.
+    pub fn prefix_homes(
+        &self,
+        tenant: &TenantId,
+        site: Option<&SiteId>,
+        prefix: IpNet,
+    ) -> BTreeSet<SiteId> {
+        /// Enough for a /24.
+        const HOSTS_TRIED: usize = 256;
+        let home = |site: &SiteId| {
+            self.far_home(Realm { tenant, site }, prefix.addr()).unwrap_or_else(|| site.clone())
+        };
+        let all = self.sites(tenant).map(|one| &one.id);
+        let active = Vec::from_iter(all.filter(|id| !self.is_site_retired(tenant, id)));
+        let uses = |site: &&SiteId| {
+            let mut hosts = prefix.hosts().take(HOSTS_TRIED);
+            active.len() == 1
+                || self.network_of(tenant, site, prefix.addr()).is_some()
+                || hosts.any(|ip| self.holder_of(tenant, site, ip, self.core.at).is_some())
+        };
+        match site {
+            Some(site) => BTreeSet::from([home(site)]),
+            None => active.iter().copied().filter(uses).map(home).collect(),
+        }
     }
 }
 

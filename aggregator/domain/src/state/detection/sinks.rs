@@ -5,11 +5,13 @@ use wardmesh_common::time::Timestamp;
 
 use super::alerts::AlertKey;
 use super::findings::Severity;
-use crate::state::State;
+use super::notices::{Notice, Occasion};
+use super::steps::PENDING_FINDINGS;
 use crate::state::actor::{Call, Handler, Scope, Scoped};
 use crate::state::receipt::Receipt;
 use crate::state::storage::record::{record, words};
 use crate::state::storage::table::{Entity, Removable};
+use crate::state::{Feature, State};
 
 /// The sinks of one tenant. Each has a thread on the leader.
 pub(crate) const SINKS_MAX: usize = 128;
@@ -278,8 +280,38 @@ impl State {
         let next_audit = progress.cursor.audit.unwrap_or(0);
         progress.cursor.audit =
             settings.filter.topics.contains(&Topic::Audit).then_some(next_audit);
+        let is_new = sinks.get(&(tenant.clone(), name.clone())).is_none() && !add.backfill;
+        if is_new && self.has(Feature::Paging) {
+            self.announce_pending(&tenant, &settings);
+        }
         self.tables.sinks.insert(Sink { tenant, generation: call.entry.index, settings, progress });
         Receipt::Accepted
+    }
+
+    /// Adds the entry of the feed at which a new sink gets the pending findings.
+    fn announce_pending(
+        &mut self,
+        tenant: &TenantId,
+        Settings { name, kind, filter, .. }: &Settings,
+    ) {
+        let has_pending = || self.findings(tenant, None).any(|one| one.status.is_pending());
+        // Alertmanager gets them every minute anyway.
+        if *kind != SinkType::Alertmanager
+            && filter.topics.contains(&Topic::Findings)
+            && has_pending()
+        {
+            let notice = Notice {
+                occasion: Occasion::Scheduled,
+                id: PENDING_FINDINGS.to_owned(),
+                title: String::new(),
+                severity: Severity::Informational,
+                sites: Vec::new(),
+                sink: Some(name.clone()),
+                path: String::new(),
+                facts: Vec::new(),
+            };
+            self.notify(tenant, notice);
+        }
     }
 
     fn checkpoint_sinks(&mut self, _: &mut Call<'_>, checkpoint: &Checkpoint) -> Receipt {

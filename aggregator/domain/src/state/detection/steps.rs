@@ -7,9 +7,10 @@ use wardmesh_common::id::DeviceId;
 use super::finding_devices::Role;
 use super::findings::{Finding, Severity};
 use super::incident_title::began;
+use super::intrusions::SESSION;
 pub use super::routine::ROUTINE;
 use crate::correlate::catalogue::{self, Tactic};
-use crate::state::State;
+use crate::state::{Feature, State};
 
 /// The words of the act, up to its target: `rewrote many files on`.
 pub const ACTION: &str = "action";
@@ -28,6 +29,14 @@ pub const CHANGE: &str = "change";
 
 /// The ID of the notice that lists a day's changes.
 pub const CHANGE_DIGEST: &str = "changes";
+
+/// The ID of the notice at which a new sink gets the pending findings.
+pub const PENDING_FINDINGS: &str = "pending-findings";
+
+/// Whether a finding asks "Did you do this?". Mail and chat get those of a day as one message.
+pub fn is_question(rule: &str, severity: Severity) -> bool {
+    severity == Severity::Medium && catalogue::find(rule).is_some_and(|rule| rule.asks)
+}
 
 /// The words of a step, and whether its target follows them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,7 +64,7 @@ fn least_unexplained(step: &Finding) -> Severity {
 }
 
 impl State {
-    /// The most severe of an incident's findings. Ties go to harm, then an attack's goal, a medical target and an earlier start.
+    /// The most severe of an incident's findings, or from apply version 7 on of those that do harm. Ties go to harm, then an attack's goal, a medical target and an earlier start.
     pub fn gravest_step<'a>(
         &self,
         parts: impl IntoIterator<Item = &'a Finding>,
@@ -67,6 +76,7 @@ impl State {
             let tactic = catalogue::find(&part.rule).and_then(|rule| rule.tactic());
             let is_goal = matches!(tactic, Some(Tactic::Exfiltration | Tactic::Impact));
             (
+                self.has(Feature::Paging) && is_harmful && part.severity > Severity::Low,
                 part.severity,
                 has_source,
                 is_harmful,
@@ -89,7 +99,7 @@ impl State {
 
     /// The hosts on which a step gave an intruder a session or ran commands.
     pub fn entered_by(&self, step: &Finding) -> Vec<DeviceId> {
-        if step.rule != "remote-administration"
+        if step.rule != SESSION
             || step.severity < least_unexplained(step)
             || !self.status_of(step).is_pending()
         {

@@ -10,10 +10,11 @@ use wardmesh_common::time::Timestamp;
 
 use super::attribute::CONCURRENT;
 use super::observe::Step;
+use super::signals::is_medical_device;
 use crate::state::detection::learning::ADMINISTRATION_PORTS;
 use crate::state::detection::routine::{KNOWN_ANSWERED_MIN, is_dock, is_virtual};
 use crate::state::detection::settings::HostRole::{
-    self, DhcpServer, DnsServer, Monitoring, Proxy, PumpServer, Router, Scanner,
+    self, Administration, DhcpServer, DnsServer, Monitoring, Proxy, PumpServer, Router, Scanner,
 };
 use crate::state::inventory::devices::Device;
 use crate::state::inventory::evidence::Field;
@@ -110,12 +111,14 @@ impl State {
             "host-scan" if self.has_external_targets(step) => {
                 (&[Scanner, Monitoring, Proxy], vec![sender])
             }
-            "host-scan" | "cleartext-credentials" => (&[Scanner, Monitoring], vec![sender]),
+            "host-scan" => (&[Scanner, Monitoring, Administration], vec![sender]),
+            "cleartext-credentials" => (&[Scanner, Monitoring], vec![sender]),
+            "port-scan" => (&[Scanner, Administration], vec![sender]),
             "arp-scan" => (
-                &[Scanner, Monitoring, Router],
+                &[Scanner, Monitoring, Router, Administration],
                 vec![step.attribute("signal.address").next().or_else(latest)],
             ),
-            "port-scan" | "dicom-title-sweep" | "suricata-alert" => (&[Scanner], vec![sender]),
+            "dicom-title-sweep" | "suricata-alert" => (&[Scanner], vec![sender]),
             "dicom-refusals" => (&[Scanner, Monitoring], vec![peer]),
             "second-dhcp-server" => {
                 (&[DhcpServer], vec![step.attribute("dhcp.server").next().or(sender)])
@@ -131,7 +134,9 @@ impl State {
             _ => return None,
         };
         let (tenant, site) = (step.place.tenant, step.place.site);
-        roles.iter().find_map(|role| {
+        let may_hold =
+            |role: &&HostRole| **role != Administration || !device.is_some_and(is_medical_device);
+        roles.iter().filter(may_hold).find_map(|role| {
             let ids = hosts.iter().map(|host| self.authorisation(tenant, site, &[*role], (*host)?));
             Some((*role, ids.collect::<Option<Vec<_>>>()?.pop()?))
         })
@@ -182,7 +187,7 @@ impl State {
 
     /// Whether the device was first seen at least one learning period ago. Uses event time, so that
     /// the check also works for a capture file that is replayed at full speed.
-    fn is_long_known(&self, step: &Step<'_, '_>, device: &Device) -> bool {
+    pub(super) fn is_long_known(&self, step: &Step<'_, '_>, device: &Device) -> bool {
         step.at.since(device.first_seen) >= self.learning_period(step.place.tenant, step.place.site)
     }
 

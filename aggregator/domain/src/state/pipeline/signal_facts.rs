@@ -6,10 +6,11 @@ use wardmesh_common::event::Party;
 use wardmesh_common::id::DeviceId;
 
 use super::observe::Step;
+use super::signals::is_medical_device;
 use crate::correlate::catalogue;
-use crate::state::State;
 use crate::state::detection::alerts::{Alert, Endpoint, Facts, LATEST};
 use crate::state::storage::text::clipped;
+use crate::state::{Feature, State};
 
 /// The most targets, and the most ports, read from one signal. This fits every address of a /16
 /// twice: once as probed and once as reached.
@@ -69,6 +70,12 @@ impl State {
                 api.map(|api| clipped(&api).to_owned()).or(alert.facts.protocol.take());
         }
         read_attributes(step, &mut alert);
+        if self.has(Feature::Paging) {
+            let row = device.and_then(|id| self.device(step.place.tenant, id));
+            alert.ask_if_doubtful(
+                row.is_some_and(|row| is_medical_device(row) || row.is_presumed_equipment()),
+            );
+        }
         if catalogue::find(rule)?.is_per_source() {
             alert.targets.extend(peer.ip.map(|ip| (ip, false)));
         } else {

@@ -9,6 +9,7 @@ use crate::correlate::{Severity, catalogue, is_noticed};
 use crate::state::detection::alerts::Alert;
 use crate::state::detection::exceptions::Applied;
 use crate::state::detection::routine::{ANSWERS_ELSEWHERE, BROWSING_ANSWERED_MIN, ROUTINE};
+use crate::state::detection::settings::HostRole;
 use crate::state::inventory::batch_keys::Word;
 use crate::state::inventory::devices::Device;
 use crate::state::inventory::evidence::Field;
@@ -16,13 +17,14 @@ use crate::state::inventory::profile::Category;
 use crate::state::{Feature, State};
 
 const CLINICAL_DATA: &str = "clinical-data-in-clear";
+const REFUSALS: &str = "dicom-refusals";
 
 /// Protocols whose messages carry patient data.
 const CLINICAL: [&str; 4] = ["astm", "dicom", "hl7", "poct1a"];
 
 /// Whether the device is a fixed-function medical device, which has no reason to scan. Excludes
 /// central stations, which search for their bedside monitors.
-fn is_medical_device(device: &Device) -> bool {
+pub(super) fn is_medical_device(device: &Device) -> bool {
     device.single
         && device.category() == Some(Category::Medical)
         && device.value(Field::Class) != Some("central-station")
@@ -41,7 +43,7 @@ impl State {
         let device = match rule.name {
             // The signal's sender is the refusing server, so the finding is about its peer if that
             // is an internal device.
-            "dicom-refusals" => self.inside_peer(step).or(sender),
+            REFUSALS => self.inside_peer(step).or(sender),
             "suricata-alert" if is_from_outside => self.inside_peer(step),
             // If the sender has no row, attribute a weakness to the peer. Do not do so for an
             // attack, because the peer is then the victim.
@@ -49,8 +51,42 @@ impl State {
         };
         if let Some(mut alert) = self.signal_alert(step, rule.name, device) {
             self.grade(step, &mut alert, device);
+            if rule.name == REFUSALS && self.is_usual_client(step, &alert) && device != sender {
+                return self.report_refusing_server(step, &alert, sender);
+            }
             self.raise_signal(step, alert);
         }
+    }
+
+    /// Whether an unexplained alert is about a medical device that has long been at its site.
+    fn is_usual_client(&self, step: &Step<'_, '_>, alert: &Alert) -> bool {
+        let client = alert.devices.first().and_then(|id| self.device(step.place.tenant, *id));
+        self.has(Feature::Paging)
+            && alert.severity > Severity::Low
+            && client.is_some_and(|row| {
+                row.category() == Some(Category::Medical) && self.is_long_known(step, row)
+            })
+    }
+
+    /// Raises one finding about a DICOM server, however many of its usual clients it rejects.
+    fn report_refusing_server(
+        &mut self,
+        step: &Step<'_, '_>,
+        of_client: &Alert,
+        server: Option<DeviceId>,
+    ) {
+        let Some(mut alert) = self.signal_alert(step, REFUSALS, server) else { return };
+        let tenant = step.place.tenant;
+        if self.excuse_signal(tenant, of_client) || self.excuse_signal(tenant, &alert) {
+            return;
+        }
+        let address = alert.facts.source.and_then(|source| source.address()).unwrap_or_default();
+        let site = alert.key.site.as_ref().unwrap_or(step.place.site);
+        alert.title = format!(
+            "{address} at {site} rejects the DICOM associations of known devices: their images are not arriving"
+        );
+        alert.key.key = format!("by {address}");
+        self.raise_signal(step, alert);
     }
 
     /// Whether to discard a signal because the aggregator's context refutes or supersedes it.
@@ -86,7 +122,9 @@ impl State {
             alert.severity = Severity::High;
         }
         if let Some((role, id)) = self.authorising_role(step, &alert.key.rule, device) {
-            alert.severity = Severity::Informational;
+            if role != HostRole::Administration {
+                alert.severity = Severity::Informational;
+            }
             alert.mark_routine(&format!("authorised as {role}"));
             self.count_exception(step.place.tenant, Applied { id, at: alert.at });
         } else if let Some(cause) =

@@ -52,7 +52,8 @@ fn an_authorisation_covers_one_role_address_and_site_until_it_is_revoked() {
         assert_eq!(severity(&fleet, rule), Some(Informational), "{role}");
         fleet.decide(Intent::RevokeHost(right));
         fleet.hear(&mut feed, &[signal(STRANGER, rule, &[said])]);
-        assert_eq!(severity(&fleet, rule), Some(High), "{role}");
+        let expected = if rule == "host-scan" { Severity::Medium } else { High };
+        assert_eq!(severity(&fleet, rule), Some(expected), "{role}");
     }
 }
 
@@ -131,9 +132,12 @@ fn only_a_known_domain_controller_may_stand_in_for_the_dhcp_server() {
 
 #[test]
 fn only_a_known_server_that_is_answered_counts_as_monitoring() {
-    for (day, port, answered, expected) in
-        [(0, 10_050, 98, Low), (9, 10_050, 98, High), (0, 10_050, 20, High), (0, 445, 98, High)]
-    {
+    for (day, port, answered, expected) in [
+        (0, 10_050, 98, Low),
+        (9, 10_050, 98, Severity::Medium),
+        (0, 10_050, 20, Severity::Medium),
+        (0, 445, 98, High),
+    ] {
         let (mut fleet, mut feed) = watched();
         let mut poll = signal(STRANGER, "host-scan", &[&format!("signal.answered={answered}")]);
         poll.service.as_mut().unwrap().port = Some(port);
