@@ -211,6 +211,12 @@ fn an_indicator_matches_only_as_widely_as_its_pattern_and_its_confidence_bounds_
         ("[hostname:value = 'c2.bad.example']", json!({}), (1, 443, "c2.bad.example"), "high"),
         (address, json!({"indicator_types": ["benign"]}), (1, 443, ""), ""),
         (address, json!({"confidence": 0}), (1, 443, ""), "low"),
+        (
+            address,
+            json!({"confidence": 100, "extensions": {"opencti": {"score": 10}}}),
+            (1, 443, ""),
+            "low",
+        ),
         (address, json!({"confidence": 50}), (1, 443, ""), "medium"),
         (address, json!({"confidence": 85}), (3, 443, ""), "high"),
         ("[ipv4-addr:value = '10.20.1.1']", json!({}), (1, 443, ""), ""),

@@ -79,13 +79,21 @@ fn texts<'a>(indicator: &'a Value, member: &str) -> impl Iterator<Item = &'a str
     indicator[member].as_array().into_iter().flatten().filter_map(Value::as_str)
 }
 
+/// OpenCTI rates an indicator by its own score, and exports a `confidence` that is about the source. The lower one counts.
+fn confidence(indicator: &Value) -> Option<f64> {
+    let extensions = indicator["extensions"].as_object().into_iter().flatten();
+    let scores = extensions.map(|(_, extension)| &extension["score"]);
+    let all = scores.chain([&indicator["x_opencti_score"], &indicator["confidence"]]);
+    all.filter_map(Value::as_f64).reduce(f64::min)
+}
+
 fn terms(indicator: &Value, pattern: &str) -> Terms {
     let from = time(&indicator["valid_from"]);
     let is_marked = |id: &str| texts(indicator, "object_marking_refs").any(|own| own.ends_with(id));
     let marking = MARKINGS.iter().find(|(id, _)| is_marked(id));
     Terms {
         period: time(&indicator["valid_until"]).map(|until| listing::period(from, until)),
-        confidence: indicator["confidence"].as_f64().map(|own| own.clamp(0.0, 100.0) as u8),
+        confidence: confidence(indicator).map(|own| own.clamp(0.0, 100.0) as u8),
         marking: marking.map(|(_, level)| (*level).to_owned()).unwrap_or_default(),
         threat: threat(indicator, pattern),
         ..Terms::default()
