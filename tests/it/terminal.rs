@@ -117,7 +117,7 @@ fn exceptions_of_each_kind_are_added_and_ended(ward: &Ward) {
     let suppressions = ward.0.mesh.nodes()[0].client().get("/api/v1/suppressions", &[]).unwrap();
     assert_eq!(suppressions["data"][0]["subject"], "printer");
     ward.piped(&format!("exceptions end {}", of_device["id"].as_str().unwrap()));
-    ward.piped("exceptions add --host 10.80.0.20 --role scanner --reason x");
+    ward.piped("exceptions add --host 198.18.0.20 --role scanner --reason x");
     let exceptions = ward.json("exceptions list");
     assert_eq!(exceptions.as_array().unwrap().len(), 2, "{exceptions}");
     ward.piped(&format!("exceptions end {}", exceptions[0]["id"].as_str().unwrap()));

@@ -10,7 +10,7 @@ use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::detection::findings::{Finding, Severity};
 use wardmesh_domain::state::detection::notices::{Notice, Occasion};
 use wardmesh_domain::state::detection::sinks::{Format, Settings, Sink, Topic};
-use wardmesh_domain::state::detection::steps::{CHANGE, CHANGE_DIGEST, is_question};
+use wardmesh_domain::state::detection::steps::{CHANGE, CHANGE_DIGEST};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_store::rollups::{DAY, floor};
 
@@ -59,7 +59,7 @@ fn notice(api: &QueryApi, tenant: TenantId, sink: &Settings, day: Timestamp) -> 
     let state = api.pinned(&reader);
     let is_change =
         |one: &Finding| one.severity == Severity::Low && one.detail.contains_key(CHANGE);
-    let asks = |one: &Finding| is_question(&one.rule, one.severity);
+    let asks = |one: &Finding| api.backend.state().is_question(&one.rule, one.severity);
     let is_held_back = |one: &Finding| match one.severity < sink.filter.min_severity {
         true => one.severity >= Severity::Low && sink.filter.topics.contains(&Topic::Digest),
         false => is_change(one) || asks(one),

@@ -437,6 +437,8 @@ pub(super) const TICKETS: Concern = Concern {
     roles: &[Scanner],
     ..INTERNAL
 };
+/// A host needs a ticket or two for each host that it administers.
+pub(super) const JOB_TICKETS: Concern = Concern { relations: &[Listed], ..TICKETS };
 /// Their passwords can be cracked offline.
 pub(super) const WEAK_TICKETS: Concern =
     Concern { ordinary: Decisive, protected: Decisive, ..TICKETS };

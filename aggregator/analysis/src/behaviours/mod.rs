@@ -516,8 +516,10 @@ fn is_news(state: &State, tenant: &TenantId, alert: &Alert) -> bool {
             .and_then(|site| state.holder_of(tenant, site, ip, alert.at));
         holder.is_some_and(|id| !state.involves(known, Role::Reached, id))
     };
+    // Another grade for the same traffic, as after an upgrade, reopens no finished work.
+    let may_rise = known.status.is_pending() || alert.at > known.last_seen;
     alert.at > known.last_seen.plus(UPDATE_EVERY)
-        || alert.severity > known.severity && alert.at.plus(HOUR) > known.last_seen
+        || may_rise && alert.severity > known.severity && alert.at.plus(HOUR) > known.last_seen
         || !is_truncated && alert.facts.ports.iter().any(|port| !ports.contains(port))
         || alert.devices.iter().any(|id| !affected.contains(id))
         || !alert.key.rule.ends_with("-scan") && alert.targets.iter().any(is_unreached)

@@ -7,8 +7,8 @@ use wardmesh_domain::state::detection::settings::HostRole;
 use super::acts::{Service, Topic};
 use super::case::Case;
 use super::concerns::{
-    DELIVERY, DOWNLOAD, FLOOD, LISTING, LISTING_BYTES, REPLICATION, Relation, TICKETS, TRANSFER,
-    WEAK_TICKETS, WEAK_TICKETS_MIN,
+    DELIVERY, DOWNLOAD, FLOOD, JOB_TICKETS, LISTING, LISTING_BYTES, REPLICATION, Relation, TICKETS,
+    TRANSFER, WEAK_TICKETS, WEAK_TICKETS_MIN,
 };
 use super::roles::Role;
 use super::statements::{Report, Statement, amount};
@@ -56,9 +56,14 @@ impl Case<'_> {
             let deeds = self.deeds(
                 |own| own == topic && !is_its_job,
                 |_, _, used| {
-                    let is_weak =
-                        topic == Topic::Tickets && used.amount(self.since)[1] >= WEAK_TICKETS_MIN;
-                    Some(if is_weak { &WEAK_TICKETS } else { concern })
+                    let [services, weak] = used.amount(self.since);
+                    let jobs =
+                        || self.history.recent(|own| matches!(own, Topic::Administers(_))).count();
+                    Some(match topic {
+                        Topic::Tickets if weak >= WEAK_TICKETS_MIN => &WEAK_TICKETS,
+                        Topic::Tickets if services <= 2 * jobs() as u64 => &JOB_TICKETS,
+                        _ => concern,
+                    })
                 },
             );
             for new in self

@@ -10,7 +10,6 @@ use wardmesh_domain::correlate::has_parts;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::changes::{Change, Changed, FindingChange, Transition};
 use wardmesh_domain::state::detection::sinks::{Cursor, Progress, Sink, SinkType, Topic};
-use wardmesh_domain::state::detection::steps::is_question;
 
 use super::deferred::Deferred;
 use super::exposures::Current;
@@ -206,11 +205,11 @@ impl Worker {
                     .extend(message.map(|one| Message { key: format!("{}_{id}", one.key), ..one }));
                 continue;
             }
-            let is_noise = |one: &Message| {
+            let is_noise = |one: &Message, state: &State| {
                 self.queue.is_digest()
                     && (one.kind == Kind::Finding(Transition::Updated)
                         || one.is_change()
-                        || is_question(&one.rule, one.severity)
+                        || state.is_question(&one.rule, one.severity)
                         || one.is_merge())
             };
             let state = state();
@@ -218,7 +217,7 @@ impl Worker {
             unlock_if(is_long, state, |state| {
                 let personal = self.reader.assignment(state);
                 let escalation = self.queue.is_digest().then(|| self.reader.escalation(state));
-                let message = self.reader.step(state).filter(|one| !is_noise(one));
+                let message = self.reader.step(state).filter(|one| !is_noise(one, state));
                 let message = escalation.flatten().map(|one| keep_heading(one, batch)).or(message);
                 batch.extend(message.into_iter().chain(personal));
             });

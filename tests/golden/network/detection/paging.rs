@@ -175,6 +175,20 @@ fn findings_about_a_controller_whose_class_came_late_are_withdrawn() {
 }
 
 #[test]
+fn another_grade_for_the_same_traffic_reopens_no_resolved_finding() {
+    let mut cluster = HOSPITAL.learned();
+    play(&mut cluster, &code(0, PC, "10.20.3.36"));
+    let id = cluster.list("findings?rule=remote-administration&severity=medium")[0]["id"].take();
+    cluster.post("findings/triage", &json!({"ids": [id], "status": "resolved"}));
+    cluster.post("devices/labels?ip=10.20.3.36", &json!({"labels": {"class": "file-server"}}));
+    cluster.offline.settle();
+    assert_eq!(cluster.alarms(), [""; 0]);
+    play(&mut cluster, &code(1, PC, "10.20.3.36"));
+    cluster.offline.settle();
+    assert_eq!(cluster.alarms(), ["high remote-administration a 10.20.3.35"]);
+}
+
+#[test]
 fn sessions_from_a_vpn_pool_are_one_question_whose_answer_covers_the_pool() {
     let mut cluster = HOSPITAL.learned();
     cluster.post("networks", &json!({"site": "a", "prefix": "10.50.0.0/24", "zone": "vpn"}));
@@ -231,6 +245,22 @@ fn an_unapproved_session_with_the_internet_is_a_question_of_the_control_stage() 
     let mut cluster = HOSPITAL.learned();
     play(&mut cluster, &[shell(0), session(1, PUMP_SERVER, FILES)].concat());
     assert_eq!(pages(&cluster), ["critical incident a 10.20.0.40"]);
+}
+
+#[test]
+fn a_listed_host_may_have_the_tickets_that_its_job_needs_and_no_more() {
+    for (services, expected) in [(20, vec![]), (60, vec!["medium ticket-harvesting a 10.20.0.90"])]
+    {
+        let mut cluster = HOSPITAL.learned();
+        list_host(&cluster, JUMP_HOST);
+        let hosts = (31..=38)
+            .map(|pc| format!("10.20.3.{pc}"))
+            .chain([FILES, "10.20.0.80"].map(str::to_owned));
+        let job = Vec::from_iter(hosts.flat_map(|host| code(0, JUMP_HOST, &host)));
+        let logons = flow(at(0), JUMP_HOST, (CONTROLLER, 88, "kerberos"), [9_000, 9_000]);
+        play(&mut cluster, &[job, with_count(logons, "service-tickets", [services, 0])].concat());
+        assert_eq!(cluster.alarms(), expected);
+    }
 }
 
 #[test]

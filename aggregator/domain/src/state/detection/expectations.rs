@@ -12,7 +12,6 @@ use super::exceptions::{self, Applied};
 use super::finding_devices::Role;
 use super::findings::{Finding, Severity};
 use super::intrusions::READ_MAX;
-use super::steps::is_question;
 use crate::correlate::catalogue::{self, Tactic};
 use crate::state::actor::{Call, Handler, Scope, Scoped};
 use crate::state::receipt::Receipt;
@@ -197,7 +196,7 @@ impl State {
     /// Whether a finding is a pending question at a site, and all of its targets are expected.
     fn is_answered(&self, finding: &Finding, site: &SiteId) -> bool {
         let is_asked = finding.status.is_pending()
-            && is_question(&finding.rule, finding.severity)
+            && self.is_question(&finding.rule, finding.severity)
             && finding.own_sites().contains(site);
         let Some(context) = is_asked.then(|| self.context_of(finding)).flatten() else {
             return false;

@@ -3,6 +3,7 @@
 //! A path is one host, and the hosts on which it opened a session or ran code. It pages from a weight of 2, in which
 //! each stage and each connection counts once. One high finding has that weight alone, and several make an incident.
 
+use std::cell::LazyCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,7 +15,7 @@ use super::expectations::TARGET;
 use super::finding_devices::Role;
 use super::findings::{Finding, Severity};
 use super::incident_title::began;
-use super::intrusions::{PARTS_MAX, READ_MAX, SESSION, SILENT, are_close};
+use super::intrusions::{PARTS_MAX, READ_MAX, SESSION, SILENT, are_close, is_attack};
 use super::steps::HARM;
 use crate::correlate::catalogue::{self, Tactic};
 use crate::state::{SensorTotals, State};
@@ -71,11 +72,10 @@ impl State {
         source.or(finding.devices.last().copied()).map(|id| self.whole_of(id))
     }
 
-    /// Whether a finding is about a host with one of these IDs, or about the silence of its clients.
-    fn is_about(&self, finding: &Finding, ids: &[DeviceId]) -> bool {
-        let server = || self.context_of(finding)?.facts.peer?.device;
-        finding.devices.iter().any(|id| ids.contains(id))
-            || finding.rule == SILENT && server().is_some_and(|id| ids.contains(&id))
+    /// The hosts that a finding is about, with the server of devices that fell silent.
+    fn hosts_of(&self, finding: &Finding) -> impl Iterator<Item = DeviceId> {
+        let facts = (finding.rule == SILENT).then(|| self.context_of(finding)).flatten();
+        finding.devices.iter().copied().chain(facts.and_then(|one| one.facts.peer?.device))
     }
 
     /// The hosts on which a finding's host opened a session or ran code.
@@ -96,7 +96,14 @@ impl State {
     /// The steps on the path of a finding's host. Empty if that host has done nothing of weight itself.
     fn walk<'a>(&self, near: &[&'a Finding], root: &Finding) -> Vec<&'a Finding> {
         let address = |one: &Finding| self.source_of(one).and_then(|source| source.ip);
-        let mut hosts: Vec<Entered> = vec![(self.actor_of(root), Timestamp::EPOCH)];
+        let origin = self.actor_of(root);
+        let mut hosts: Vec<Entered> = vec![(origin, Timestamp::EPOCH)];
+        // In an outbreak, most of the entered hosts have no finding yet.
+        let mut unvisited = LazyCell::new(|| {
+            let attacks = near.iter().filter(|one| is_attack(&one.rule));
+            let all = attacks.flat_map(|one| self.hosts_of(one)).map(|id| self.whole_of(id));
+            BTreeSet::from_iter(all.filter(|id| Some(*id) != origin))
+        });
         let mut path = BTreeMap::new();
         let mut next = 0;
         while let Some((host, since)) = hosts.get(next).copied().filter(|_| path.len() < PARTS_MAX)
@@ -104,7 +111,7 @@ impl State {
             let ids = host.into_iter().flat_map(|id| self.merged_ids(&root.cause.tenant, id));
             let ids = Vec::from_iter(ids);
             let is_own = |one: &Finding| match host {
-                Some(_) => self.is_about(one, &ids),
+                Some(_) => self.hosts_of(one).any(|id| ids.contains(&id)),
                 None => {
                     one.devices.is_empty()
                         && (one.own_sites(), address(one)) == (root.own_sites(), address(root))
@@ -122,11 +129,8 @@ impl State {
             }
             for step in own {
                 path.insert(step.id, step);
-                for id in self.entered(step) {
-                    if hosts.len() < READ_MAX && hosts.iter().all(|(known, _)| *known != Some(id)) {
-                        hosts.push((Some(id), began(step)));
-                    }
-                }
+                let new = self.entered(step).filter(|id| unvisited.remove(id));
+                hosts.extend(new.map(|id| (Some(id), began(step))));
             }
             next += 1;
         }
@@ -135,8 +139,7 @@ impl State {
 
     /// Whether a step put the host of a later one on its path.
     fn leads_to(&self, step: &Finding, later: &Finding) -> bool {
-        let is_about =
-            |id| self.is_about(later, &Vec::from_iter(self.merged_ids(&later.cause.tenant, id)));
+        let is_about = |id| self.hosts_of(later).any(|own| self.whole_of(own) == id);
         let is_entry = match later.rule == SILENT {
             true => self.actor_of(step).into_iter().chain(self.entered(step)).any(is_about),
             false => {

@@ -33,11 +33,6 @@ pub const CHANGE_DIGEST: &str = "changes";
 /// The ID of the notice at which a new sink gets the pending findings.
 pub const PENDING_FINDINGS: &str = "pending-findings";
 
-/// Whether a finding asks "Did you do this?". Mail and chat get those of a day as one message.
-pub fn is_question(rule: &str, severity: Severity) -> bool {
-    severity == Severity::Medium && catalogue::find(rule).is_some_and(|rule| rule.asks)
-}
-
 /// The words of a step, and whether its target follows them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Action<'a> {
@@ -64,6 +59,13 @@ fn least_unexplained(step: &Finding) -> Severity {
 }
 
 impl State {
+    /// Whether a finding asks "Did you do this?". Mail and chat get those of a day as one message.
+    pub fn is_question(&self, rule: &str, severity: Severity) -> bool {
+        self.has(Feature::Paging)
+            && severity == Severity::Medium
+            && catalogue::find(rule).is_some_and(|rule| rule.asks)
+    }
+
     /// The most severe of an incident's findings, or from apply version 7 on of those that do harm. Ties go to harm, then an attack's goal, a medical target and an earlier start.
     pub fn gravest_step<'a>(
         &self,
