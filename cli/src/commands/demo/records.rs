@@ -232,7 +232,7 @@ pub(super) fn enter(staff: &Staff) -> anyhow::Result<()> {
             &json!({"firmware": "2.5.0"}),
         )?;
     }
-    let scanner = json!({"address": "10.9.0.252", "site": "centre", "role": "scanner", "reason": "Weekly vulnerability scan"});
+    let scanner = json!({"address": "10.9.0.252", "site": SITES[3].0, "role": "scanner", "reason": "Weekly vulnerability scan"});
     post("detection/hosts", scanner)?;
     let clones =
         staff.analyst.get("/api/v1/findings", &[("rule", "identity-concurrent".to_owned())])?;
