@@ -199,7 +199,10 @@ fn sessions_from_a_vpn_pool_are_one_question_whose_answer_covers_the_pool() {
     (2..4).for_each(|day| play(&mut cluster, &from_home(day, FILES)));
     assert_eq!(cluster.alarms(), [""; 0]);
     play(&mut cluster, &from_home(4, CONTROLLER));
-    assert_eq!(cluster.alarms(), ["medium remote-administration a 10.50.0.11"]);
+    play(&mut cluster, &code(5 * 24, "10.50.0.12", FILES));
+    let others =
+        ["high remote-administration a 10.50.0.12", "medium remote-administration a 10.50.0.11"];
+    assert_eq!(cluster.alarms(), others, "the answer covers no other target, and no code");
 }
 
 #[test]
@@ -245,6 +248,18 @@ fn an_unapproved_session_with_the_internet_is_a_question_of_the_control_stage() 
     let mut cluster = HOSPITAL.learned();
     play(&mut cluster, &[shell(0), session(1, PUMP_SERVER, FILES)].concat());
     assert_eq!(pages(&cluster), ["critical incident a 10.20.0.40"]);
+}
+
+#[test]
+fn a_usual_session_outside_its_window_is_a_step_of_the_host_that_opened_it() {
+    const SCANNER: &str = "10.20.2.22";
+    let usual =
+        flow(morning().minus(hours(6 * 24)), PC, (SCANNER, 3_389, "rdp"), [90_000, 900_000]);
+    let mut cluster = HOSPITAL.learned_with(&[usual]);
+    let terms = json!({"sources": [PC], "windows": ["Tue 08:00-12:00"]});
+    assert_eq!(cluster.request_as(None, "PUT remote-access/vendors/acme", &terms).0, 200);
+    play(&mut cluster, &[beacon(0, PC, "198.18.9.9"), session(1, PC, SCANNER)].concat());
+    assert_eq!(pages(&cluster), ["critical incident a 10.20.3.35"], "{:?}", cluster.alarms());
 }
 
 #[test]

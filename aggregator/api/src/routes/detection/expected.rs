@@ -22,7 +22,7 @@ pub(super) struct ExpectationReason {
 
 /// Mark a finding's behaviour as expected
 ///
-/// Resolves the finding. Its rule no longer reports this source for these targets, and no other rule asks about them.
+/// Resolves the finding. No rule asks about this source and these targets again. A high act is covered only if a high finding of its rule was marked.
 #[describe(tag = "findings", operation_id = "expect_behaviour",
     params(("id" = String, Path, description = "Finding ID.")),
     request_body = ExpectationReason,

@@ -44,11 +44,12 @@ pub struct Expectation {
     pub by: String,
     pub reason: String,
     pub at: Timestamp,
-    /// It also covers the findings of other rules, up to medium. Since apply version 7.
-    pub covers_other_rules: bool,
+    /// The answered finding's severity, since apply version 7. With it, the row covers every rule up to medium, and its
+    /// own rule above that only if the finding was.
+    severity: Option<Severity>,
 }
 
-record!(Expectation { tenant, site, rule, source, target, number, by, reason, at } trailing { covers_other_rules });
+record!(Expectation { tenant, site, rule, source, target, number, by, reason, at } trailing { severity });
 
 impl Entity for Expectation {
     type Key = (TenantId, SiteId, Vec<String>);
@@ -56,9 +57,9 @@ impl Entity for Expectation {
 
     fn key(&self) -> Self::Key {
         let [rule, source, target] = [&self.rule, &self.source, &self.target].map(String::clone);
-        let parts = match self.covers_other_rules {
-            true => vec![String::new(), source, target, rule],
-            false => vec![rule, source, target],
+        let parts = match self.severity {
+            Some(_) => vec![String::new(), source, target, rule],
+            None => vec![rule, source, target],
         };
         (self.tenant.clone(), self.site.clone(), parts)
     }
@@ -158,7 +159,7 @@ impl State {
                 by: clipped(call.actor.by).to_owned(),
                 reason: clipped_to(call.actor.reason, REASON_LENGTH_MAX).to_owned(),
                 at: call.entry.at,
-                covers_other_rules,
+                severity: covers_other_rules.then_some(finding.severity),
             });
         }
         let others = self.findings(call.actor.tenant, None).rev().take(READ_MAX);
@@ -246,9 +247,12 @@ impl State {
             let mut general = general.take_while(|row| {
                 (&row.tenant, &row.site, &row.source, &*row.target)
                     == (tenant, site, &source, target)
-                    && row.covers_other_rules
+                    && row.severity.is_some()
             });
-            let general = general.find(|row| row.rule == rule || severity < Severity::High);
+            let general = general.find(|row| {
+                severity < Severity::High
+                    || row.rule == rule && row.severity >= Some(Severity::High)
+            });
             general.or_else(|| self.tables.expectations.get(&key(rule)))
         });
         row.map(|row| exceptions::expected_id(row.number))

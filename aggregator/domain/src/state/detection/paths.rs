@@ -23,6 +23,7 @@ use crate::state::{SensorTotals, State};
 const PAGING_WEIGHT: u8 = 2;
 
 const BEACON: &str = "beacon";
+const REMOTE_ACCESS: &str = "unapproved-remote-access";
 
 /// A new host calls its vendor from the start, so a beacon that begins within this time has no weight.
 const NEW_HOST_FOR: Duration = Duration::from_hours(24);
@@ -68,14 +69,22 @@ impl State {
 
     /// The host whose act a finding is. For a connection from outside, that is the host which accepted it.
     pub(super) fn actor_of(&self, finding: &Finding) -> Option<DeviceId> {
-        let source = self.source_of(finding)?.device.filter(|id| finding.devices.contains(id));
+        let source = self.source_of(finding)?.device;
         source.or(finding.devices.last().copied()).map(|id| self.whole_of(id))
     }
 
-    /// The hosts that a finding is about, with the server of devices that fell silent.
+    /// The hosts on whose paths a finding lies: its actors, or the devices that fell silent and their server.
     fn hosts_of(&self, finding: &Finding) -> impl Iterator<Item = DeviceId> {
-        let facts = (finding.rule == SILENT).then(|| self.context_of(finding)).flatten();
-        finding.devices.iter().copied().chain(facts.and_then(|one| one.facts.peer?.device))
+        let (listed, further) = match finding.rule.as_str() {
+            SILENT => (
+                &finding.devices[..],
+                self.context_of(finding).and_then(|one| one.facts.peer?.device),
+            ),
+            // It lists the medical devices, also where another host opened the session.
+            REMOTE_ACCESS => (&[][..], self.actor_of(finding)),
+            _ => (&finding.devices[..], None),
+        };
+        listed.iter().copied().chain(further)
     }
 
     /// The hosts on which a finding's host opened a session or ran code.
