@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from harness.process import CommandError
-from product import RULE, TIMEOUT, Server, leaks, until
+from product import RULE, TIMEOUT, Server, scans, until
 from receivers import ACCEPTED, Answer, Hooks, Receivers
 
 LOGIN = "--username wardmesh --secret-file key"
@@ -24,7 +24,7 @@ class Ward:
 
     def __init__(self, server: Server, hooks: Hooks, real: Receivers) -> None:
         self.server, self.hooks, self.real = server, hooks, real
-        server.replay(leaks(1, 3))
+        server.replay(scans(1, 3))
         line = f"list findings --filter rule:{RULE}"
         found = until("the findings", lambda: len(found := server(line)) == 3 and found)
         self.ids: list[str] = [finding["id"] for finding in found]

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from harness.process import CommandError
-from product import ADVISORY, CLEANUP, LEAK_ADDRESS, RULE, WARDMESH, Server, json_lines, leaks, run, spawn, until
+from product import ADVISORY, CLEANUP, RULE, TARGET_ADDRESS, WARDMESH, Server, json_lines, run, scans, spawn, until
 from receivers import Hooks, Receivers, create_certificates
 from refusals import refusals
 from stalls import stalls
@@ -108,11 +108,11 @@ def formats(server: Server, hooks: Hooks, real: Receivers) -> None:
     sinks = all_sinks(hooks, real)
     check_untrusted(server, sinks)
     add_sinks(server, sinks)
-    server.replay(leaks(1, 1))
+    server.replay(scans(1, 1))
     (row,) = await_findings(server, 1)
     finding = server(f"findings get {row['id']}")
     first = until("the webhook", lambda: [one for one in hooks.messages("/json") if one["rule"] == RULE])[0]
-    facts = ["north", "10.1.0.10", LEAK_ADDRESS, first["first_step"], first["patient_safety"], first["link"]]
+    facts = ["north", "10.1.0.10", TARGET_ADDRESS, first["first_step"], first["patient_safety"], first["link"]]
     assert all(facts) and first["link"].endswith(finding["id"]), first
     for sink, (_, received) in sinks.items():
         await_texts(sink, received, facts)
@@ -170,7 +170,7 @@ def outage(first: Server, hooks: Hooks, real: Receivers) -> None:
     real.stop()
     hooks.limit = FINDINGS // 5
     for site, (server, count) in enumerate(zip(servers, (FINDINGS - 2, 1, 1), strict=True), 1):
-        server.replay(leaks(site, count, RARE_ADDRESS))
+        server.replay(scans(site, count, RARE_ADDRESS))
     ids = [finding["id"] for finding in await_findings(first, FINDINGS)]
     until("a live sink beside the dead ones", lambda: len(hooks.requests["/json"]) >= hooks.limit)
     killed = kill_leader(servers)

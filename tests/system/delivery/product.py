@@ -18,9 +18,11 @@ ADVISORY = Path(__file__).resolve().parents[3] / "cli/demo/advisory.json"
 TIMEOUT = 240
 CLEANUP = ExitStack()
 # Appears only inside captures.
-LEAK_ADDRESS = "93.184.216.34"
-# The rule of the findings that `leaks` raises.
-RULE = "clinical-data-in-clear"
+TARGET_ADDRESS = "93.184.216.34"
+# The rule of the findings that `scans` raises.
+RULE = "port-scan"
+# SSH among them makes the finding high, so that mail and chat send it at once.
+SCANNED_PORTS = range(1, 102)
 PORTS = free_ports()
 run = Runner(TIMEOUT, ENVIRONMENT)
 # A failed request counts as false.
@@ -62,26 +64,16 @@ class Server:
         return json.loads(run(f"{WARDMESH} {line} -o json {self.access}") or "null")
 
 
-def leaks(site: int, devices: int, first_receiver: str = LEAK_ADDRESS) -> str:
-    """Write a capture in which each device sends HL7 to the internet. Return its name."""
-    message = b"\x0bMSH|^~\\&|MONITOR|ICU|EMR|CLOUD|20260105080000||ORU^R01|1|P|2.6\r\x1c\r"
-    reply = b"\x0bMSH|^~\\&|EMR|CLOUD|MONITOR|ICU|20260105080000||ACK|1|P|2.6\rMSA|AA|1\r\x1c\r"
+def scans(site: int, devices: int, first_target: str = TARGET_ADDRESS) -> str:
+    """Write a capture in which each device scans the ports of one address. Return its name."""
     capture, now = bytearray(struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 1)), int(time.time())
     for number in range(devices):
         host = [site, number // 200, number % 200 + 10]
-        server = (bytes([0, 0, 12, site, 0, 1]), socket.inet_aton(LEAK_ADDRESS if number else first_receiver), 2575)
-        client = (bytes([0, 9, 251, *host]), bytes([10, *host]), 40_000)
-        exchange = [
-            (client, server, 0, 0, 0x02, b""),
-            (server, client, 0, 1, 0x12, b""),
-            (client, server, 1, 1, 0x18, message),
-            (server, client, 1, 1 + len(message), 0x18, reply),
-        ]
-        for step, (source, target, sequence, ack, flags, data) in enumerate(exchange):
-            ttl = 64 if source is client else 50
-            frame = target[0] + source[0] + struct.pack("!HBBHIBBH", 0x800, 0x45, 0, 40 + len(data), 0, ttl, 6, 0)
-            frame += source[1] + target[1]
-            frame += struct.pack("!HHIIBBHI", source[2], target[2], sequence, ack, 0x50, flags, 65535, 0) + data
-            capture += struct.pack("<4I", now - devices + number, step, len(frame), len(frame)) + frame
-    Path(f"leaks-{site}.pcap").write_bytes(capture)
-    return f"leaks-{site}.pcap"
+        header = bytes([0, 0, 12, site, 0, 1, 0, 9, 251, *host])
+        header += struct.pack("!HBBHIBBH", 0x800, 0x45, 0, 40, 0, 64, 6, 0)
+        header += bytes([10, *host]) + socket.inet_aton(TARGET_ADDRESS if number else first_target)
+        for port in SCANNED_PORTS:
+            frame = header + struct.pack("!HHIIBBHI", 40_000, port, 0, 0, 0x50, 0x02, 65535, 0)
+            capture += struct.pack("<4I", now - devices + number, port, len(frame), len(frame)) + frame
+    Path(f"scans-{site}.pcap").write_bytes(capture)
+    return f"scans-{site}.pcap"
