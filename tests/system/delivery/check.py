@@ -193,8 +193,9 @@ def outage(first: Server, hooks: Hooks, real: Receivers) -> None:
         assert [key for key in arrived if key in keys] == keys, f"{name} is out of order"
     until("recovery", lambda: not first("list findings --filter 'rule:sink-failing status:open'"))
 
+    (of_scans,) = await_findings(first, 1, "campaign")
     first(f"hunts start {RARE_ADDRESS}")
-    (campaign,) = await_findings(first, 1, "campaign")
+    (campaign,) = (one for one in await_findings(first, 2, "campaign") if one["id"] != of_scans["id"])
     for flag in ("", "--redact"):
         bundle = first(f"findings export {campaign['id']} {flag}")
         check_stix(bundle, {"campaign", "identity", "indicator"})
