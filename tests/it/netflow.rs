@@ -156,6 +156,11 @@ fn a_stalled_reader_is_replaced() {
     wait_until("the reader", || !readers().is_empty());
     let stalled = String::from_utf8(readers()).unwrap();
     assert!(Command::new("kill").args(["-STOP", stalled.trim()]).status().unwrap().success());
+    // A thread that the signal has woken but not yet stopped would still take the export.
+    wait_until("the reader to stop", || {
+        let states = Command::new("ps").args(["-L", "-o", "state=", "-p", stalled.trim()]).output();
+        String::from_utf8(states.unwrap().stdout).unwrap().lines().all(|state| state == "T")
+    });
     UdpSocket::bind("127.0.0.1:0").unwrap().send_to(&export(1), address).unwrap();
     wait_until("the stall", || fs::read_to_string(sensor.log()).unwrap().contains("has stalled"));
     wait_until("the connections", || totals(&world.events(0, site.files.sensor).0).len() == 30);
