@@ -59,20 +59,16 @@ fn notice(api: &QueryApi, tenant: TenantId, sink: &Settings, day: Timestamp) -> 
     let state = api.pinned(&reader);
     let is_change =
         |one: &Finding| one.severity == Severity::Low && one.detail.contains_key(CHANGE);
-    let asks = |one: &Finding| api.backend.state().is_question(&one.rule, one.severity);
+    let asks = |one: &Finding| state.is_question(one);
     let is_held_back = |one: &Finding| match one.severity < sink.filter.min_severity {
         true => one.severity >= Severity::Low && sink.filter.topics.contains(&Topic::Digest),
         false => is_change(one) || asks(one),
-    };
-    let is_announced = |one: &Finding| {
-        let all = api.backend.state();
-        all.incident_of(one).is_some_and(|incident| all.status_of(incident).is_pending())
     };
     let changes = state.findings().filter(|one| {
         is_held_back(one)
             && [one.raised_at, one.changed_at].iter().any(|at| floor(*at, DAY) == day)
             && state.status_of(one).is_pending()
-            && !(asks(one) && is_announced(one))
+            && !(asks(one) && state.is_in_pending_incident(one))
     });
     let mut changes: Vec<_> = changes.collect();
     changes.sort_by_key(|one| Reverse((asks(one), one.severity)));

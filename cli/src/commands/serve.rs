@@ -280,7 +280,7 @@ async fn supervise(start: Start) -> anyhow::Result<End> {
     capture.stop().await;
     node.shutdown().await;
     if let Err(cause) = running.aside(revocations::keep).await? {
-        note(&format!("warning: a restore could give revoked access back: cannot write {cause}"));
+        note(&format!("warning: {}", revocations::fault(&cause).message));
     }
     // A signal during the shutdown cancels a restart.
     if matches!(end, Ok(End::Restart)) && tokio::time::timeout(Duration::ZERO, signal).await.is_ok()

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use wardmesh_common::net::Transport;
 use wardmesh_domain::state::detection::alerts::AlertKey;
 use wardmesh_domain::state::detection::expectations::TARGET;
-use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::sharing::Sharing;
 
 use super::acts::{SMB, Service, Topic};
 use super::case::Case;
 use super::concerns::{FIRST_ACCESS, INBOUND, INBOUND_SESSION, Precedent, WORM_ACCESS};
+use super::hosts::model_or_class;
 use super::lateral::gravest;
 use super::roles::Role;
 use super::statements::{Report, Statement, endpoint, mark_change, some};
@@ -48,12 +48,9 @@ impl Case<'_> {
         let is_administered = ["an admin share", "service control"]
             .into_iter()
             .any(|tool| self.history.get(Topic::Administers(tool), object).is_some());
-        let has_graver = others
-            .iter()
-            .any(|other| other.alert.severity >= verdict.severity && other.reaches(ip));
         is_administered && is_windows_transport(service)
             || scans.is_some_and(|scans| scans.has_tried(service, ip))
-            || has_graver
+            || others.iter().any(|other| other.covers(verdict))
     }
 
     /// Whether the host is a balancer that has long checked the health of this server.
@@ -74,7 +71,7 @@ impl Case<'_> {
         let new_shares =
             self.history.recent(|topic| topic == SMB).filter(|(.., used)| !self.is_usual(used));
         let is_worm = self.role == Role::MedicalDevice && new_shares.count() >= WORM_TARGETS_MIN;
-        let deeds = self.deeds(
+        let verdicts = self.weigh_recent(
             |topic| matches!(topic, Topic::Uses(_)),
             |topic, _, used| match self.responder(used) {
                 Some((_, Role::DomainController)) if is_domain_service(topic) => None,
@@ -85,7 +82,6 @@ impl Case<'_> {
         let mut by_service = BTreeMap::<_, Vec<_>>::new();
         let mut changes = BTreeMap::<_, Vec<_>>::new();
         let mut statements = Vec::new();
-        let verdicts = self.weigh(deeds);
         let scans = (verdicts.len() >= SCAN_USES_MIN && !is_worm).then_some(scans);
         for verdict in verdicts {
             let Topic::Uses(service) = verdict.deed.topic else { continue };
@@ -99,10 +95,8 @@ impl Case<'_> {
             match verdict.precedent {
                 Precedent::Shared => statements.extend(self.first_access(service, &[verdict])),
                 _ if verdict.is_change => {
-                    changes
-                        .entry((service, self.target_group(&verdict)))
-                        .or_default()
-                        .push(verdict);
+                    let group = (service, self.target_group(&verdict));
+                    changes.entry(group).or_default().push(verdict);
                 }
                 _ => own.push(verdict),
             }
@@ -136,8 +130,7 @@ impl Case<'_> {
     fn target_group(&self, verdict: &Verdict<'_>) -> String {
         let fixed = self.responder(verdict.deed.used).filter(|(host, _)| host.is_fixed_function);
         let device = fixed.and_then(|(host, _)| self.other(host.id));
-        let model =
-            device.as_ref().and_then(|one| one.value(Field::Model).or(one.value(Field::Class)));
+        let model = device.as_deref().and_then(model_or_class);
         model.map_or_else(|| verdict.deed.object.to_string(), str::to_owned)
     }
 
@@ -158,14 +151,11 @@ impl Case<'_> {
             techniques: Vec::new(),
         };
         let alert = self.alert_of(Some(&subject), main, verdicts, &report);
-        let mut statement = self.share(
-            alert,
-            main,
-            (&subject, &format!("{subject} of {}", main.deed.object)),
-            &report,
-        );
+        let target = main.deed.object.to_string();
+        let change = format!("{subject} of {target}");
+        let mut statement = self.share(alert, main, (&subject, &change), &report);
         // Another host's finding about this service may have further targets.
-        statement.replaces.retain(|key| self.is_only_about(key, &main.deed.object.to_string()));
+        statement.replaces.retain(|key| self.is_only_about(key, &target));
         Some(statement)
     }
 
@@ -175,7 +165,7 @@ impl Case<'_> {
     }
 
     pub(super) fn inbound(&self) -> Vec<Statement> {
-        let deeds = self.deeds(
+        let verdicts = self.weigh_recent(
             |topic| matches!(topic, Topic::Accepts(_)),
             |_, _, used| match used.latest.remote_tool() {
                 // `unapproved-remote-access` compares these with the vendors' approvals.
@@ -184,7 +174,7 @@ impl Case<'_> {
                 None => Some(&INBOUND),
             },
         );
-        let statements = self.weigh(deeds).into_iter().filter_map(|verdict| {
+        let statements = verdicts.into_iter().filter_map(|verdict| {
             let (Topic::Accepts(service), row) = (verdict.deed.topic, &verdict.deed.used.latest)
             else {
                 return None;

@@ -6,7 +6,7 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
-use wardmesh_domain::state::detection::alerts::{Alert, Alerts, LATEST};
+use wardmesh_domain::state::detection::alerts::{Alert, Alerts};
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::{Feature, State};
 use wardmesh_domain::uses::site_of;
@@ -100,19 +100,14 @@ impl Baseline {
             .map(|(id, own)| (*id, format!("It administers at least {} hosts", own.len())));
         let mut hosts = BTreeMap::from_iter(administering.chain(polled));
         hosts.retain(|id, _| {
-            let row = state.device(tenant, *id).and_then(|row| state.shown(row));
+            let row = state.shown_device(tenant, *id);
             row.is_some_and(|row| site_of(&row) == site && Role::of(&row) != Role::MedicalDevice)
                 && unlisted(state, tenant, site, *id).is_some()
         });
         let count = counted(hosts.len() as u64, "administration host");
         let title = format!("Learning has ended at {site}: confirm {count} under Questions");
-        let alerts = hosts.into_iter().map(|(id, reason)| {
-            let mut alert = Alert::new(key(site), Severity::Low, title.clone(), now);
-            alert.devices.push(id);
-            alert.detail.insert(LATEST.to_owned(), reason);
-            alert
-        });
-        alerts.collect()
+        let alert = Alert::new(key(site), Severity::Low, title, now);
+        hosts.into_iter().map(|(id, reason)| alert.clone().about(id, reason)).collect()
     }
 }
 

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::ops::Deref;
 use std::time::Duration;
 
 use wardmesh_common::id::FindingId;
@@ -45,12 +44,9 @@ pub(super) struct Answers(BTreeMap<FindingId, Review>);
 
 impl Answers {
     /// An alert with the rule's own severity for each scan whose targets have not answered.
-    pub(super) fn alerts<S: Deref<Target = State>>(
-        &mut self,
-        sources: &Sources<'_, impl Fn() -> S>,
-    ) -> io::Result<Vec<Alert>> {
+    pub(super) fn alerts(&mut self, sources: &Sources<'_>) -> io::Result<Vec<Alert>> {
         let (waiting, now) = {
-            let state = (sources.state)();
+            let state = sources.state();
             let all = state.findings(sources.tenant, None).filter(|one| {
                 one.severity <= Severity::Low
                     && one.status.is_pending()
@@ -69,10 +65,10 @@ impl Answers {
                 Some(Review::Answered(_)) => (now, None),
                 None => (finding.changed_at, None),
             };
-            let Some(alert) = escalation(&(sources.state)(), &finding) else { continue };
+            let Some(alert) = escalation(&sources.state(), &finding) else { continue };
             let is_answered = is_answered(sources, &finding, &alert)?;
             let is_complete =
-                is_answered.is_some() && have_all_reported(&(sources.state)(), &finding);
+                is_answered.is_some() && have_all_reported(&sources.state(), &finding);
             let complete = complete.or(is_complete.then_some(now));
             let review = match is_answered {
                 Some(true) => Review::Answered(finding.last_seen),
@@ -109,13 +105,13 @@ fn have_all_reported(state: &State, finding: &Finding) -> bool {
 }
 
 /// Whether enough targets of the latest hours answered; `None` until flows of the latest signal are in.
-fn is_answered<S: Deref<Target = State>>(
-    sources: &Sources<'_, impl Fn() -> S>,
+fn is_answered(
+    sources: &Sources<'_>,
     finding: &Finding,
     alert: &Alert,
 ) -> io::Result<Option<bool>> {
     let Some(source) = alert.facts.source.and_then(|source| source.device) else { return Ok(None) };
-    let source = (sources.state)().whole_of(source);
+    let source = sources.state().whole_of(source);
     let since = Some(finding.last_seen.minus(HOUR));
     let query = Query { devices: Some(vec![source]), since, grain: Grain::Hour, ..sources.query() };
     let (mut targets, mut latest) = (BTreeMap::<_, bool>::new(), Timestamp::EPOCH);

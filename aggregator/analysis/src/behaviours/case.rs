@@ -11,16 +11,16 @@ use wardmesh_domain::state::detection::alerts::{Alerts, Endpoint};
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::detection::settings::HostRole;
 use wardmesh_domain::state::inventory::devices::Device;
-use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_store::rollups::{DAY, End};
 
-use super::baseline::{Baseline, NEW_FOR, Period};
+use super::acts::{Object, Topic};
+use super::baseline::{Among, Baseline, Key, NEW_FOR, Period, User};
 use super::disputes::Subject;
 use super::history::{History, Target, Use};
-use super::hosts::{Host, Hosts};
+use super::hosts::{Host, Hosts, model_or_class};
 use super::roles::Role;
 use super::statements::Statement;
-use super::{Excuses, Fleet};
+use super::{Excuses, Fleet, Sources};
 use crate::summary::display_name;
 
 pub(super) struct Case<'a> {
@@ -43,28 +43,28 @@ pub(super) struct Case<'a> {
 
 impl<'a> Case<'a> {
     pub(super) fn new(
-        (state, tenant): (&'a State, &'a TenantId),
-        (fleet, excuses): (&'a Fleet, &'a Excuses),
+        state: &'a State,
+        sources: &'a Sources<'_>,
+        fleet: &'a Fleet,
         history: &'a History,
     ) -> Option<Self> {
-        let device = state.shown(state.device(tenant, history.id)?)?;
+        let device = state.shown_device(sources.tenant, history.id)?;
         let (now, ip) = history.now?;
-        let (Fleet { baseline, hosts, .. }, host) = (fleet, Host::of(&device));
-        let (period, yesterday) = (baseline.period(&history.site), history.day.minus(DAY));
-        let since = if period.learned() < Some(yesterday) { yesterday } else { history.day };
-        let role = baseline.role(&history.site, &host, now);
+        let host = Host::of(&device);
+        let period = fleet.baseline.period(&history.site);
+        let yesterday = history.day.minus(DAY);
         Some(Self {
             state,
-            tenant,
-            baseline,
-            hosts,
-            excuses,
+            tenant: sources.tenant,
+            baseline: &fleet.baseline,
+            hosts: &fleet.hosts,
+            excuses: &sources.excuses,
             history,
             device,
             host,
-            role,
+            role: fleet.baseline.role(&history.site, &host, now),
             period,
-            since,
+            since: if period.learned() < Some(yesterday) { yesterday } else { history.day },
             now,
             ip,
         })
@@ -103,15 +103,18 @@ impl<'a> Case<'a> {
         out
     }
 
+    /// The ID of the exception that gives an address one of these roles.
+    pub(super) fn role_of(&self, ip: IpAddr, roles: &[HostRole]) -> Option<String> {
+        self.state.authorisation(self.tenant, &self.history.site, roles, ip)
+    }
+
     pub(super) fn has_role(&self, roles: &[HostRole]) -> bool {
-        self.state.authorisation(self.tenant, &self.history.site, roles, self.ip).is_some()
+        self.role_of(self.ip, roles).is_some()
     }
 
     /// Counts a use of the host's role `administration`.
     pub(super) fn note_listed_job(&self, at: Timestamp) {
-        let roles = [HostRole::Administration];
-        self.excuses
-            .note(self.state.authorisation(self.tenant, &self.history.site, &roles, self.ip), at);
+        self.excuses.note(self.role_of(self.ip, &[HostRole::Administration]), at);
     }
 
     /// Whether an exception covers an act: the host's role, or a decision about the target for this host or for all.
@@ -121,19 +124,29 @@ impl<'a> Case<'a> {
         target: &str,
         (severity, at): (Severity, Timestamp),
     ) -> bool {
-        let (state, site) = (self.state, &self.history.site);
-        let expected =
-            |source| state.expectation((self.tenant, site), (rule, severity), source, target);
-        let id = state
-            .authorisation(self.tenant, site, roles, self.ip)
-            .or_else(|| expected(Some(self.source())))
-            .or_else(|| expected(None));
-        self.excuses.note(id, at)
+        let place = (self.tenant, &self.history.site);
+        let expected = |source| self.state.expectation(place, (rule, severity), source, target);
+        let id = self.role_of(self.ip, roles).or_else(|| expected(Some(self.source())));
+        self.excuses.note(id.or_else(|| expected(None)), at)
     }
 
     /// Whether an act is a precedent for the host itself.
     pub(super) fn is_usual(&self, one: &Use) -> bool {
         self.period.is_usual(one.first, self.now) && !one.is_disputed()
+    }
+
+    /// The hosts of the site that usually do something to an object.
+    pub(super) fn usual_at_site(
+        &self,
+        topic: Topic,
+        object: &Object<'_>,
+    ) -> impl Iterator<Item = &'a User> + use<'a> {
+        self.baseline.usual(Key::new(topic, object, Among::Site(&self.history.site)), self.now)
+    }
+
+    /// Whether the host usually does something to an object.
+    pub(super) fn usually(&self, topic: Topic, object: &Object<'static>) -> bool {
+        self.history.get(topic, object).is_some_and(|one| self.is_usual(one))
     }
 
     pub(super) fn has_usually_tried(&self, one: &Target) -> bool {
@@ -155,7 +168,7 @@ impl<'a> Case<'a> {
     }
 
     pub(super) fn other(&self, id: DeviceId) -> Option<Cow<'a, Device>> {
-        self.state.shown(self.state.device(self.tenant, self.state.whole_of(id))?)
+        self.state.shown_device(self.tenant, self.state.whole_of(id))
     }
 
     pub(super) fn other_host(&self, id: DeviceId) -> Option<Host> {
@@ -171,7 +184,7 @@ impl<'a> Case<'a> {
 
     /// The host's model or class, for comparisons.
     pub(super) fn kind(&self) -> &str {
-        self.device.value(Field::Model).or(self.device.value(Field::Class)).unwrap_or("host")
+        model_or_class(&self.device).unwrap_or("host")
     }
 
     pub(super) fn source(&self) -> Endpoint {

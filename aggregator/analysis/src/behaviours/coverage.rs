@@ -25,17 +25,15 @@ enum Need {
     Internet,
     /// One of these protocols.
     Protocol(&'static [&'static str], &'static str),
-    /// A sensor of release 0.4.0 or later.
-    Counts,
-    /// A sensor of release 0.5.0 or later.
-    LaterCounts,
+    /// A sensor of this minor version of release 0, or a later one.
+    Release(u8),
     /// SMB that is not encrypted.
     ClearSmb,
     /// Software on the host.
     Agent,
 }
 
-use Need::{Agent, Baseline, ClearSmb, Counts, Internet, LaterCounts, Packets, Protocol, Replies};
+use Need::{Agent, Baseline, ClearSmb, Internet, Packets, Protocol, Release, Replies};
 
 /// Each behaviour with its rule.
 const BEHAVIOURS: [(&str, &str, &[Need]); 27] = [
@@ -89,29 +87,29 @@ const BEHAVIOURS: [(&str, &str, &[Need]); 27] = [
     (
         "Files that are rewritten or deleted",
         "mass-file-change",
-        &[Packets, Counts, Protocol(&["smb"], "SMB"), ClearSmb],
+        &[Packets, Release(4), Protocol(&["smb"], "SMB"), ClearSmb],
     ),
     (
         "Directory replication",
         "directory-replication",
-        &[Packets, Counts, Protocol(&["dcerpc"], "RPC"), Baseline],
+        &[Packets, Release(4), Protocol(&["dcerpc"], "RPC"), Baseline],
     ),
     ("Floods of connections", "connection-flood", &[Baseline]),
     ("Directory listing", "directory-listing", &[Replies, Protocol(&["ldap"], "LDAP"), Baseline]),
     (
         "Service tickets in bulk",
         "ticket-harvesting",
-        &[Packets, Counts, Replies, Protocol(&["kerberos"], "Kerberos"), Baseline],
+        &[Packets, Release(4), Replies, Protocol(&["kerberos"], "Kerberos"), Baseline],
     ),
     (
         "First writes to a share",
         "first-write",
-        &[Packets, LaterCounts, Protocol(&["smb"], "SMB"), ClearSmb, Baseline],
+        &[Packets, Release(5), Protocol(&["smb"], "SMB"), ClearSmb, Baseline],
     ),
     (
         "FHIR harvesting",
         "fhir-harvesting",
-        &[Packets, LaterCounts, Replies, Protocol(&["http"], "unencrypted HTTP"), Baseline],
+        &[Packets, Release(5), Replies, Protocol(&["http"], "unencrypted HTTP"), Baseline],
     ),
     (ON_HOST, "", &[Agent]),
 ];
@@ -227,7 +225,10 @@ impl Sight<'_> {
                 !is_out(sensor) && sensor.coverage.values().any(|seen| seen.frames > 0)
             })
         };
-        let is_old = |sensor: &&Sensor| is_before_behaviours(&sensor.version);
+        let is_before = |sensor: &Sensor, minor: u8| {
+            is_before_behaviours(&sensor.version)
+                || (3..minor).any(|old| sensor.version.starts_with(&format!("0.{old}.")))
+        };
         Some(match need {
             Packets | Protocol(..) if self.seen.protocols.is_empty() => {
                 "the site sends NetFlow only, which has no packet contents".to_owned()
@@ -235,24 +236,9 @@ impl Sight<'_> {
             Packets if capturing().next().is_none() => {
                 "the site sends logs only, and this needs a mirror port".to_owned()
             }
-            Packets if capturing().all(is_old) => {
-                "its sensors are older than release 0.3.0".to_owned()
-            }
-            Counts
-                if capturing()
-                    .all(|sensor| is_old(sensor) || sensor.version.starts_with("0.3.")) =>
-            {
-                "its sensors are older than release 0.4.0".to_owned()
-            }
-            LaterCounts
-                if capturing().all(|sensor| {
-                    is_old(sensor)
-                        || ["0.3.", "0.4."]
-                            .iter()
-                            .any(|release| sensor.version.starts_with(release))
-                }) =>
-            {
-                "its sensors are older than release 0.5.0".to_owned()
+            Packets => return self.lack(Release(3)),
+            Release(minor) if capturing().all(|sensor| is_before(sensor, minor)) => {
+                format!("its sensors are older than release 0.{minor}.0")
             }
             ClearSmb if self.seen.smb[1] * 2 > self.seen.smb[0] => {
                 "most SMB is encrypted, which hides shares and files".to_owned()

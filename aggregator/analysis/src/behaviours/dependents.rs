@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::ops::Deref;
 use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, TenantId};
@@ -36,7 +35,7 @@ struct Wanted {
     host: DeviceId,
 }
 
-impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
+impl Sources<'_> {
     /// The traffic is read once for each finding and host.
     pub(super) fn add_dependents(&self, alerts: &mut [Alert]) -> io::Result<()> {
         let wanted = self.keep_known_dependents(alerts);
@@ -45,7 +44,7 @@ impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
         };
         let mut found = BTreeMap::new();
         for &Wanted { host, .. } in &wanted {
-            let state = (self.state)();
+            let state = self.state();
             let device = device_within(&state, self.tenant, host, None);
             // A clinical server may poll its devices.
             let with_contacted =
@@ -55,7 +54,7 @@ impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
         let devices = Some(Vec::from_iter(found.keys().copied()));
         let query = Query { devices, since: Some(earliest.minus(HISTORY)), ..self.query() };
         self.rollups.scan(&query, self.state, |row| {
-            for id in [row.initiator.device, row.responder.device].into_iter().flatten() {
+            for id in row.devices() {
                 found.entry(id).and_modify(|dependents| dependents.add(row));
             }
         })?;
@@ -63,18 +62,14 @@ impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
             let alert = &mut alerts[alert];
             let began = alert.detail.get("began").and_then(|time| time.parse().ok());
             let began = began.unwrap_or(alert.at);
-            let text = words(&(self.state)(), self.tenant, &found[&host], began);
-            let none = || self.has_history(host, began).then(|| NO_DEPENDENTS.to_owned());
-            alert.detail.extend(text.or_else(none).map(|text| (member.to_owned(), text)));
+            let state = self.state();
+            let text = words(&state, self.tenant, &found[&host], began).or_else(|| {
+                let device = device_within(&state, self.tenant, host, None)?;
+                has_history(self.rollups, &device, began).then(|| NO_DEPENDENTS.to_owned())
+            });
+            alert.detail.extend(text.map(|text| (member.to_owned(), text)));
         }
         Ok(())
-    }
-
-    /// Whether enough traffic before `began` is stored to say that nothing depends on a host.
-    fn has_history(&self, host: DeviceId, began: Timestamp) -> bool {
-        let state = (self.state)();
-        let device = device_within(&state, self.tenant, host, None);
-        device.is_some_and(|device| has_history(self.rollups, &device, began))
     }
 
     /// Copies what the alerts' findings already say, and returns the rest.
@@ -84,7 +79,7 @@ impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
             if catalogue::find(&alert.key.rule).is_none_or(|rule| rule.tactic().is_none()) {
                 continue;
             }
-            let state = (self.state)();
+            let state = self.state();
             let known =
                 state.finding_of(self.tenant, &alert.key).filter(|one| one.status.is_pending());
             let before = known.map(|one| traffic(&state, one)).unwrap_or_default();
@@ -96,7 +91,7 @@ impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
                 let Some(host) = end.and_then(|end| end.device) else { continue };
                 let is_same = end_before.is_some_and(|end| end.device == Some(host));
                 match known.and_then(|one| one.detail.get(member)).filter(|_| is_same) {
-                    Some(text) => _ = alert.detail.insert(member.to_owned(), text.clone()),
+                    Some(text) => alert.set_detail(member, text),
                     None => wanted.push(Wanted { alert: at, member, host }),
                 }
             }

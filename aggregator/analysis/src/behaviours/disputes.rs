@@ -1,10 +1,10 @@
 //! The acts that are no precedent: those with an open finding above low, or with the verdict of a true positive.
 
 use std::collections::HashMap;
-use std::ops::{Deref, RangeInclusive};
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use wardmesh_common::id::{DeviceId, TenantId};
+use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::catalogue;
 use wardmesh_domain::state::State;
@@ -13,6 +13,7 @@ use wardmesh_domain::state::detection::finding_devices::Role;
 use wardmesh_domain::state::detection::findings::{Finding, Severity};
 use wardmesh_domain::state::detection::handling::Verdict;
 
+use super::Sources;
 use super::acts::{Object, Topic, destination, lower};
 use super::concerns::{BULK_DICOM, NEW_PEER, NEW_SERVICE, VOLUME};
 use super::hosts::hash;
@@ -100,16 +101,13 @@ fn subjects(state: &State, finding: &Finding) -> Vec<Subject> {
 
 impl Disputes {
     /// Releases the state between small groups of findings.
-    pub(super) fn read<S: Deref<Target = State>>(
-        state: &impl Fn() -> S,
-        tenant: &TenantId,
-    ) -> Self {
+    pub(super) fn read(sources: &Sources<'_>) -> Self {
         let mut disputes = Self::default();
         let mut after = None;
         loop {
-            let state = state();
+            let state = sources.state();
             let mut last = None;
-            for finding in state.findings(tenant, after).take(FINDINGS_PER_READ) {
+            for finding in state.findings(sources.tenant, after).take(FINDINGS_PER_READ) {
                 if is_open(&state, finding) || is_confirmed(&state, finding) {
                     disputes.add(&state, finding);
                 }

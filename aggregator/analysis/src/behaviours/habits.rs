@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
-use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, LATEST};
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_store::rollups::Row;
 
@@ -88,13 +88,9 @@ impl Habits {
             let title = format!(
                 "Learning has ended at {site}: review the risky habits of {least}{hosts}, which now count as normal"
             );
-            alerts.extend(lines.into_iter().map(|(id, line)| {
-                let key = AlertKey::new("risky-habits", Some(site.clone()), "");
-                let mut alert = Alert::new(key, Severity::Low, title.clone(), at);
-                alert.devices.push(id);
-                alert.detail.insert(LATEST.to_owned(), some(line));
-                alert
-            }));
+            let key = AlertKey::new("risky-habits", Some(site), "");
+            let alert = Alert::new(key, Severity::Low, title, at);
+            alerts.extend(lines.into_iter().map(|(id, line)| alert.clone().about(id, some(line))));
         }
         alerts
     }

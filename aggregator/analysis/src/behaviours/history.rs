@@ -266,13 +266,8 @@ impl History {
             None => {
                 // Most peers use one service.
                 contacts.reserve_exact(1);
-                contacts.push(Contact {
-                    direction,
-                    service,
-                    protocol: row.protocol.clone(),
-                    first,
-                    last,
-                });
+                let protocol = row.protocol.clone();
+                contacts.push(Contact { direction, service, protocol, first, last });
             }
         }
     }
@@ -411,6 +406,10 @@ impl History {
         let all = topics
             .flat_map(|(topic, uses)| uses.iter().map(|(object, used)| (*topic, object, used)));
         all.filter(|(.., used)| used.recent.flows > 0)
+    }
+
+    pub(super) fn has_recent(&self, topic: Topic, object: &Object<'static>) -> bool {
+        self.get(topic, object).is_some_and(|one| one.recent.flows > 0)
     }
 
     pub(super) fn get(&self, topic: Topic, object: &Object<'static>) -> Option<&Use> {

@@ -2,7 +2,6 @@
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::ops::Deref;
 use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, SiteId};
@@ -95,6 +94,10 @@ impl Host {
     }
 }
 
+pub(super) fn model_or_class(device: &Device) -> Option<&str> {
+    device.value(Field::Model).or(device.value(Field::Class))
+}
+
 fn is_young(device: &Device, now: Timestamp) -> bool {
     now.since(device.known_at) < YOUNG && device.value(Field::Class).is_none()
 }
@@ -120,8 +123,8 @@ impl Hosts {
     }
 
     /// Reads all devices in their stored order, which is faster than a lookup for each.
-    pub(super) fn load<S: Deref<Target = State>>(&mut self, sources: &Sources<'_, impl Fn() -> S>) {
-        let now = (sources.state)().at();
+    pub(super) fn load(&mut self, sources: &Sources<'_>) {
+        let now = sources.state().at();
         let devices = State::scan_devices(sources.state, sources.tenant);
         for device in devices.filter(|device| !is_young(device, now)) {
             let host = Host::of(&device);
@@ -141,9 +144,9 @@ impl Hosts {
     }
 
     /// The devices at the ends of a row.
-    pub(super) fn of<const N: usize, S: Deref<Target = State>>(
+    pub(super) fn of<const N: usize>(
         &mut self,
-        sources: &Sources<'_, impl Fn() -> S>,
+        sources: &Sources<'_>,
         site: &SiteId,
         ends: [End; N],
     ) -> [Option<Host>; N] {
@@ -154,8 +157,8 @@ impl Hosts {
         ends.map(|end| {
             let id = end.device?;
             known.get(&id).copied().or_else(|| {
-                let state = (sources.state)();
-                let device = state.shown(state.device(sources.tenant, id)?)?;
+                let state = sources.state();
+                let device = state.shown_device(sources.tenant, id)?;
                 if is_young(&device, state.at()) {
                     self.young.push((site.clone(), id));
                 }

@@ -111,10 +111,8 @@ impl Case<'_> {
             &report,
             format!("It showed {}", side(0)),
         );
-        alert.detail.extend([
-            (TARGET.to_owned(), mac.clone()),
-            ("began".to_owned(), used.recent.first.to_string()),
-        ]);
+        alert.set_detail(TARGET, &mac);
+        alert.set_detail("began", used.recent.first.to_string());
         (!self.is_excused((RULE, &[]), &mac, (Severity::High, at))).then_some(alert)
     }
 }

@@ -40,10 +40,11 @@ impl Outdated {
         let hosts =
             ENDS.into_iter().zip([Some(actor), target]).filter(|(end, _)| ends.contains(end));
         let classified = hosts.filter_map(|(_, id)| id).find(|id| {
-            let device = state.device(&finding.cause.tenant, *id).and_then(|row| state.shown(row));
+            let device = state.shown_device(&finding.cause.tenant, *id);
             device.is_some_and(|device| Role::of(&device) != Role::Other)
         })?;
-        let (key, day) = (AlertKey::of(finding)?, floor(finding.last_seen, DAY));
+        let key = AlertKey::of(finding)?;
+        let day = floor(finding.last_seen, DAY);
         let examination = (actor, key.site.clone()?, day);
         // One examination covers two days.
         (finding.first_seen >= day.minus(DAY)).then_some(Self { key, examination, classified })
@@ -88,7 +89,7 @@ impl Case<'_> {
             .filter(|(_, host)| host.is_some_and(|one| one.role == Role::Other));
         let ends = Vec::from_iter(unknown.map(|(end, _)| end)).join(" and ");
         if alert.severity > Severity::Low && !ends.is_empty() {
-            alert.detail.insert(UNCLASSIFIED.to_owned(), ends);
+            alert.set_detail(UNCLASSIFIED, ends);
         }
     }
 }

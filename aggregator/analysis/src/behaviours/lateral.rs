@@ -9,7 +9,7 @@ use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_store::rollups::DAY;
 
 use super::acts::{Object, SHARE, Topic};
-use super::baseline::{ANY_TOOL, Among, Key};
+use super::baseline::ANY_TOOL;
 use super::case::Case;
 use super::concerns::{
     ADMIN_SHARE, Concern, FEW_GUESSES, Grade, POISONING, REMOTE_EXECUTION, REMOTE_SESSION,
@@ -129,11 +129,8 @@ impl Case<'_> {
         };
         let mut alert = self.alert_of(subject, main, verdicts, &report);
         let others = || verdicts.iter().filter(|one| one.deed.object != main.deed.object);
-        let pool = self.state.vpn_pool(
-            self.tenant,
-            &self.history.site,
-            main.deed.used.latest.initiator.ip,
-        );
+        let ip = main.deed.used.latest.initiator.ip;
+        let pool = self.state.vpn_pool(self.tenant, &self.history.site, ip);
         if main.grade == Grade::Serious
             && main.harm.is_some()
             && others().any(|one| one.relation.is_none())
@@ -145,8 +142,7 @@ impl Case<'_> {
             // A person at home has another address each day.
             alert.key.key = format!("{pool} to {}", main.deed.object);
         }
-        let administrators = Key::new(ANY_TOOL, main.deed.object, Among::Site(&self.history.site));
-        let usual = some(self.baseline.usual(administrators, self.now).map(|user| user.ip));
+        let usual = some(self.usual_at_site(ANY_TOOL, main.deed.object).map(|user| user.ip));
         if let Some(normal) = alert.detail.get_mut("normal").filter(|_| !usual.is_empty()) {
             let target = main.deed.used.latest.responder.ip;
             *normal = format!("{normal}. {target} is usually administered by {usual}");
@@ -155,23 +151,17 @@ impl Case<'_> {
     }
 
     pub(super) fn password_attacks(&self) -> Vec<Statement> {
-        let deeds = self.deeds(
+        let verdicts = self.weigh_recent(
             |topic| matches!(topic, Topic::Spray | Topic::Guess | Topic::ShortSessions),
             |topic, object, used| match topic {
                 Topic::Spray => Some(&SPRAYING),
                 Topic::ShortSessions => Some(&SESSION_GUESSES),
-                _ if self
-                    .history
-                    .get(Topic::Spray, object)
-                    .is_some_and(|one| one.recent.flows > 0) =>
-                {
-                    None
-                }
+                _ if self.history.has_recent(Topic::Spray, object) => None,
                 _ if used.amount(self.since)[0] >= GUESSES_MIN => Some(&SPRAYING),
                 _ => Some(&FEW_GUESSES),
             },
         );
-        let statements = self.weigh(deeds).into_iter().filter_map(|verdict| {
+        let statements = verdicts.into_iter().filter_map(|verdict| {
             let server = &verdict.deed.used.latest.responder;
             // To expect one account's failures excuses no spraying.
             let (did, technique, target) = match verdict.deed.topic {
@@ -202,8 +192,7 @@ impl Case<'_> {
     }
 
     pub(super) fn name_poisoning(&self) -> Option<Alert> {
-        let verdicts =
-            self.weigh(self.deeds(|topic| topic == Topic::Name, |_, _, _| Some(&POISONING)));
+        let verdicts = self.weigh_recent(|topic| topic == Topic::Name, |_, _, _| Some(&POISONING));
         let names = || verdicts.iter().filter_map(|one| one.deed.object.name());
         let has_many = verdicts.len() >= NAMES_MIN;
         let is_poisoner = match names().any(|name| name == "wpad") {

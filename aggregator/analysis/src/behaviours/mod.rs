@@ -29,7 +29,7 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::sensing::sites::Site;
 use wardmesh_domain::state::{State, Stored};
 use wardmesh_domain::uses::{Uses, fellow_machines};
-use wardmesh_store::rollups::{DAY, End, Grain, HOUR, Query, Rollups, Row, floor};
+use wardmesh_store::rollups::{DAY, End, Grain, HOUR, Query, Rollups, Row, Scanned, floor};
 
 use self::answers::Answers;
 use self::baseline::Baseline;
@@ -158,20 +158,32 @@ impl Excuses {
     }
 }
 
+/// A short read of the state, which delays `apply` until it is dropped.
+struct Reading<'a>(Box<dyn Deref<Target = State> + 'a>);
+
+impl Deref for Reading<'_> {
+    type Target = State;
+
+    fn deref(&self) -> &State {
+        &self.0
+    }
+}
+
 /// The sources of one round.
-struct Sources<'a, F> {
+struct Sources<'a> {
     rollups: &'a Rollups,
-    state: &'a F,
+    state: &'a dyn Fn() -> Reading<'a>,
     tenant: &'a TenantId,
+    uses: Uses,
     excuses: Excuses,
 }
 
-impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
-    fn scan(
-        &self,
-        query: &Query,
-        visit: impl FnMut(&Row),
-    ) -> io::Result<wardmesh_store::rollups::Scanned> {
+impl<'a> Sources<'a> {
+    fn state(&self) -> Reading<'a> {
+        (self.state)()
+    }
+
+    fn scan(&self, query: &Query, visit: impl FnMut(&Row)) -> io::Result<Scanned> {
         self.rollups.scan_where(query, self.state, |_| true, visit)
     }
 
@@ -182,14 +194,15 @@ impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
     /// Lets a machine of a service share the history of the others.
     fn add_fellows(
         &self,
-        uses: &Uses,
         disputes: &Disputes,
         query: &Query,
         history: &mut History,
     ) -> io::Result<()> {
         let fellows = {
-            let state = (self.state)();
-            state.device(self.tenant, history.id).map(|row| fellow_machines(&state, uses, row))
+            let state = self.state();
+            state
+                .device(self.tenant, history.id)
+                .map(|row| fellow_machines(&state, &self.uses, row))
         };
         for fellow in fellows.into_iter().flatten() {
             let mut theirs = History::new(fellow, history.site.clone(), history.day);
@@ -222,7 +235,7 @@ impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
     }
 
     fn name(&self, end: &End) -> String {
-        let state = (self.state)();
+        let state = self.state();
         let row = end.device.and_then(|id| state.device(self.tenant, id));
         let device = row.map(|row| state.shown(row).unwrap_or(Cow::Borrowed(row)));
         device.map_or_else(
@@ -233,33 +246,28 @@ impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
 
     /// The commands for the alerts that are news, the findings that are redundant and the exceptions that applied.
     fn actions(self, Alerts { mut raise, clear }: Alerts) -> io::Result<Vec<Action>> {
-        let (tenant, version) = (self.tenant, (self.state)().apply_version());
+        let (tenant, version) = (self.tenant, self.state().apply_version());
         let mut redundant = BTreeSet::from_iter(clear);
-        redundant.retain(|key| can_withdraw(&(self.state)(), tenant, key));
+        redundant.retain(|key| can_withdraw(&self.state(), tenant, key));
         raise.retain(|alert| {
             catalogue::find(&alert.key.rule).is_some_and(|rule| rule.since() <= version)
                 && !redundant.contains(&alert.key)
-                && is_news(&(self.state)(), tenant, alert)
+                && is_news(&self.state(), tenant, alert)
         });
         self.add_dependents(&mut raise)?;
         raise.sort_by(|one, other| (one.at, &one.key).cmp(&(other.at, &other.key)));
         let clear =
-            redundant.into_iter().filter(|key| (self.state)().finding_of(tenant, key).is_some());
+            redundant.into_iter().filter(|key| self.state().finding_of(tenant, key).is_some());
         let applied = self.excuses.0.take().into_iter().map(|(at, id)| Applied { id, at });
         let applied: Vec<_> =
-            applied.filter(|one| (self.state)().is_new_occasion(tenant, one)).collect();
-        let (clear, mut intents) = (Vec::from_iter(clear), Vec::new());
-        let cleared = clear
-            .chunks(ALERTS_PER_COMMAND)
-            .map(|part| Alerts { raise: Vec::new(), clear: part.to_vec() });
-        let raised = raise
-            .chunks(ALERTS_PER_COMMAND)
-            .map(|part| Alerts { raise: part.to_vec(), clear: Vec::new() });
-        intents.extend(cleared.chain(raised).map(Intent::Alerts));
-        intents.extend(
-            applied.chunks(ALERTS_PER_COMMAND).map(|part| Intent::CountExceptions(part.to_vec())),
-        );
-        Ok(intents.into_iter().map(|intent| intent.into_action(tenant.clone())).collect())
+            applied.filter(|one| self.state().is_new_occasion(tenant, one)).collect();
+        let clear = Vec::from_iter(clear);
+        let cleared = clear.chunks(ALERTS_PER_COMMAND).map(|part| (Vec::new(), part.to_vec()));
+        let raised = raise.chunks(ALERTS_PER_COMMAND).map(|part| (part.to_vec(), Vec::new()));
+        let alerts = cleared.chain(raised).map(|(raise, clear)| Alerts { raise, clear });
+        let counts = applied.chunks(ALERTS_PER_COMMAND).map(<[_]>::to_vec);
+        let intents = alerts.map(Intent::Alerts).chain(counts.map(Intent::CountExceptions));
+        Ok(intents.map(|intent| intent.into_action(tenant.clone())).collect())
     }
 }
 
@@ -280,7 +288,16 @@ impl Monitor {
         rollups: &Rollups,
         state: impl Fn() -> S,
     ) -> io::Result<Evaluation> {
-        let (mut evaluation, now) = (Evaluation::default(), state().at());
+        self.evaluate(rollups, &|| Reading(Box::new(state())))
+    }
+
+    fn evaluate<'a>(
+        &mut self,
+        rollups: &Rollups,
+        state: &dyn Fn() -> Reading<'a>,
+    ) -> io::Result<Evaluation> {
+        let mut evaluation = Evaluation::default();
+        let now = state().at();
         if state().apply_version() < 2 {
             return Ok(evaluation);
         }
@@ -292,12 +309,11 @@ impl Monitor {
         });
         let tenants: BTreeSet<_> = Site::all(&state()).map(|site| site.tenant.clone()).collect();
         for tenant in tenants {
-            let (fleet, sources) = (
-                self.tenants
-                    .entry(tenant.clone())
-                    .or_insert_with(|| Fleet { homes, ..Fleet::default() }),
-                Sources { rollups, state: &state, tenant: &tenant, excuses: Excuses::default() },
-            );
+            let new = || Fleet { homes, ..Fleet::default() };
+            let fleet = self.tenants.entry(tenant.clone()).or_insert_with(new);
+            let uses = Uses::read(&state(), &tenant);
+            let excuses = Excuses::default();
+            let sources = Sources { rollups, state: &|| state(), tenant: &tenant, uses, excuses };
             fleet.read(&sources, self.recent)?;
             let alerts = fleet.alerts(&sources, self.relay_delay)?;
             evaluation.actions.extend(sources.actions(alerts)?);
@@ -311,39 +327,30 @@ impl Monitor {
 }
 
 impl Fleet {
-    fn alerts<S: Deref<Target = State>>(
-        &mut self,
-        sources: &Sources<'_, impl Fn() -> S>,
-        relay_delay: usize,
-    ) -> io::Result<Alerts> {
+    fn alerts(&mut self, sources: &Sources<'_>, relay_delay: usize) -> io::Result<Alerts> {
         let mut alerts = Alerts::default();
-        let uses = Uses::read(&(sources.state)(), sources.tenant);
         // Earlier versions record no behaviours and no end of learning.
-        if (sources.state)().apply_version() >= 3 {
-            self.examine(sources, &uses, &mut alerts)?;
+        if sources.state().apply_version() >= 3 {
+            self.examine(sources, &mut alerts)?;
             alerts.raise.extend(self.pulses.alerts(sources, &self.baseline)?);
             alerts.raise.extend(self.habits.alerts(&self.baseline));
-            self.review_proposals(&(sources.state)(), sources.tenant, &mut alerts);
+            self.review_proposals(&sources.state(), sources.tenant, &mut alerts);
         } else {
             self.due.clear();
         }
         alerts.raise.extend(self.answers.alerts(sources)?);
         alerts.raise.extend(self.volume_alerts(sources)?);
         alerts.raise.extend(self.remote_access.alerts(sources)?);
-        self.held.delay(&(sources.state)(), sources.tenant, &uses, relay_delay, &mut alerts);
-        relays::attribute(&(sources.state)(), sources.tenant, &uses, &mut alerts);
+        self.held.delay(sources, relay_delay, &mut alerts);
+        relays::attribute(sources, &mut alerts);
         Ok(alerts)
     }
 
-    fn read<S: Deref<Target = State>>(
-        &mut self,
-        sources: &Sources<'_, impl Fn() -> S>,
-        recent: Duration,
-    ) -> io::Result<()> {
-        let now = (sources.state)().at();
+    fn read(&mut self, sources: &Sources<'_>, recent: Duration) -> io::Result<()> {
+        let now = sources.state().at();
         self.hosts.expire(now);
-        self.baseline.refresh(&(sources.state)(), sources.tenant);
-        self.baseline.disputes = Disputes::read(sources.state, sources.tenant);
+        self.baseline.refresh(&sources.state(), sources.tenant);
+        self.baseline.disputes = Disputes::read(sources);
         while self.cursors.get(1).is_some_and(|(at, _)| now.since(*at) >= LOOKBACK) {
             self.cursors.pop_front();
         }
@@ -391,11 +398,7 @@ impl Fleet {
         Ok(())
     }
 
-    fn learn<S: Deref<Target = State>>(
-        &mut self,
-        sources: &Sources<'_, impl Fn() -> S>,
-        row: &Row,
-    ) {
+    fn learn(&mut self, sources: &Sources<'_>, row: &Row) {
         self.baseline.note_time(row);
         // Anybody can connect, so that explains nothing that another host does.
         if row.is_probe() {
@@ -413,11 +416,7 @@ impl Fleet {
     }
 
     /// Marks the row's actor for examination if the baseline does not explain it.
-    fn notice<S: Deref<Target = State>>(
-        &mut self,
-        sources: &Sources<'_, impl Fn() -> S>,
-        row: &Row,
-    ) {
+    fn notice(&mut self, sources: &Sources<'_>, row: &Row) {
         let [source, target] = self.hosts.of(sources, &row.site, [row.initiator, row.responder]);
         self.pulses.note(row, [source, target], &self.baseline);
         self.volumes.note(row, [source, target]);
@@ -430,12 +429,7 @@ impl Fleet {
         }
     }
 
-    fn examine<S: Deref<Target = State>>(
-        &mut self,
-        sources: &Sources<'_, impl Fn() -> S>,
-        uses: &Uses,
-        alerts: &mut Alerts,
-    ) -> io::Result<()> {
+    fn examine(&mut self, sources: &Sources<'_>, alerts: &mut Alerts) -> io::Result<()> {
         for _ in 0..HISTORIES_PER_ROUND / HISTORIES_PER_SCAN {
             let mut histories = BTreeMap::<_, Vec<_>>::new();
             let due: Vec<_> =
@@ -452,7 +446,7 @@ impl Fleet {
             };
             sources.scan(&query, |row| {
                 let actor = acts::actor(row).device;
-                for id in [row.initiator.device, row.responder.device].into_iter().flatten() {
+                for id in row.devices() {
                     for history in histories.get_mut(&id).into_iter().flatten() {
                         history.add_contact(row);
                     }
@@ -461,13 +455,13 @@ impl Fleet {
                 own.for_each(|history| history.add(row));
             })?;
             for history in histories.values_mut().flatten() {
-                sources.add_fellows(uses, &self.baseline.disputes, &query, history)?;
+                sources.add_fellows(&self.baseline.disputes, &query, history)?;
                 history.name_addresses();
                 history.set_aside(&self.baseline.disputes);
-                let mut own = self.report(sources, history);
+                let mut own = self.evaluate(sources, history, |case| case.report());
                 if own.raise.iter().any(has_amount) {
                     sources.add_parts(history)?;
-                    own = self.report(sources, history);
+                    own = self.evaluate(sources, history, |case| case.report());
                 }
                 alerts.clear.extend(self.late_classes.withdrawn(history, &own.raise));
                 alerts.raise.extend(own.raise);
@@ -477,14 +471,14 @@ impl Fleet {
         Ok(())
     }
 
-    fn report<S: Deref<Target = State>>(
+    /// Runs some rules on a host, unless it is gone.
+    fn evaluate<T: Default>(
         &self,
-        sources: &Sources<'_, impl Fn() -> S>,
+        sources: &Sources<'_>,
         history: &History,
-    ) -> Alerts {
-        let state = (sources.state)();
-        let case = Case::new((&state, sources.tenant), (self, &sources.excuses), history);
-        case.map(Case::report).unwrap_or_default()
+        rules: impl FnOnce(Case<'_>) -> T,
+    ) -> T {
+        Case::new(&sources.state(), sources, self, history).map(rules).unwrap_or_default()
     }
 }
 

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::Feature;
-use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, LATEST};
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::detection::steps::RELATION;
 
@@ -55,27 +55,23 @@ impl Case<'_> {
             return Vec::new();
         }
         let is_watched = self.host.is_fixed_function && self.host.has_purpose();
-        let services = self.deeds(
+        let services = self.weigh_recent(
             |topic| is_watched && matches!(topic, Topic::Speaks { .. }),
             |_, _, used| (!self.is_new_device(used)).then_some(&NEW_SERVICE),
         );
-        let peers = self.deeds(
+        let peers = self.weigh_recent(
             |topic| is_watched && topic == Topic::Destination,
             |_, object, used| Some(self.peer_concern(object, used)),
         );
-        let verdicts = self.weigh(services).into_iter().chain(self.weigh(peers));
+        let verdicts = services.into_iter().chain(peers);
         let own = verdicts.filter_map(|verdict| self.novelty(&verdict, scans, statements));
         own.chain(statements.iter().filter_map(|one| self.newly_served(one))).collect()
     }
 
     fn peer_concern(&self, object: &Object<'static>, used: &Use) -> &'static Concern {
         let who = (&self.history.site, &self.host);
-        let mut common = self.baseline.common_groups(
-            who,
-            (Topic::Destination, object),
-            BEACON.common_with,
-            self.now,
-        );
+        let act = (Topic::Destination, object);
+        let mut common = self.baseline.common_groups(who, act, BEACON.common_with, self.now);
         let known = self.history.uses.get(&Topic::Destination).into_iter().flatten();
         let pool = known.filter(|(other, theirs)| {
             matches!(other, Object::Host(Host::Address(ip)) if are_neighbours(*ip, used.latest.responder.ip))
@@ -109,9 +105,7 @@ impl Case<'_> {
         }
         let mut alert = self.site_alert(rule, self.host.id, used.first, words(verdict));
         match other.filter(|one| one.alert.severity >= verdict.severity) {
-            Some(other) => {
-                _ = alert.detail.insert(PART_OF.to_owned(), other.alert.key.rule.clone())
-            }
+            Some(other) => alert.set_detail(PART_OF, &other.alert.key.rule),
             None => alert.severity = verdict.severity,
         }
         if verdict.is_change {
@@ -138,7 +132,7 @@ impl Case<'_> {
             new.filter(|_| self.other_host(server.id).is_some_and(|host| host.is_fixed_function))?;
         let at = detail.get("began")?.parse().ok()?;
         let mut alert = self.site_alert(NEW_SERVICE.rule, server.id, at, new.to_string());
-        alert.detail.insert(PART_OF.to_owned(), key.rule.clone());
+        alert.set_detail(PART_OF, &key.rule);
         Some(alert)
     }
 
@@ -146,9 +140,7 @@ impl Case<'_> {
     fn site_alert(&self, rule: &str, device: DeviceId, at: Timestamp, what: String) -> Alert {
         let site = &self.history.site;
         let key = AlertKey::new(rule, Some(site.clone()), "");
-        let mut alert = Alert::new(key, Severity::Low, String::new(), at);
-        alert.devices.push(device);
-        alert.detail.insert(LATEST.to_owned(), what);
+        let mut alert = Alert::new(key, Severity::Low, String::new(), at).about(device, what);
         if let Some(device) = self.other(device) {
             let presences = device.sites.iter().filter(|presence| presence.site == *site);
             alert.evidence.extend(presences.map(|presence| presence.evidence));

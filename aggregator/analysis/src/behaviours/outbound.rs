@@ -92,11 +92,10 @@ impl Case<'_> {
 
     /// `has_alarm` says whether the host has done something else above low.
     pub(super) fn beacons(&self, has_alarm: bool) -> Vec<Statement> {
-        let deeds = self.deeds(
+        let verdicts = self.weigh_recent(
             |topic| topic == Topic::Destination && !self.host.is_relay,
             |_, object, used| self.beacon_concern(object, used, has_alarm),
         );
-        let verdicts = self.weigh(deeds);
         let wholes =
             verdicts.iter().filter(|one| !verdicts.iter().any(|other| self.is_part_of(one, other)));
         let statements = wholes.filter_map(|verdict| {
@@ -141,7 +140,7 @@ impl Case<'_> {
 
     /// A resolver is named only if none of its clients was seen asking under the domain.
     fn tunnels(&self) -> Vec<Statement> {
-        let deeds = self.deeds(
+        let verdicts = self.weigh_recent(
             |topic| topic == Topic::LongQuery,
             |topic, object, used| {
                 let askers = self.baseline.users(Key::new(topic, object, Among::Fleet));
@@ -152,7 +151,7 @@ impl Case<'_> {
                 (is_long && !is_forwarded).then_some(&TUNNEL)
             },
         );
-        let statements = self.weigh(deeds).into_iter().filter_map(|verdict| {
+        let statements = verdicts.into_iter().filter_map(|verdict| {
             let (domain, counts) = (verdict.deed.object, &verdict.deed.used.recent);
             let did = match self.is_resolver() {
                 true => format!(
@@ -171,14 +170,14 @@ impl Case<'_> {
     }
 
     fn tools(&self) -> Vec<Statement> {
-        let deeds = self.deeds(is_session, |_, _, used| {
+        let verdicts = self.weigh_recent(is_session, |_, _, used| {
             // `unapproved-remote-access` compares these with the vendors' approvals.
             let has_own_rule = self.role.is_medical()
                 && used.latest.behaviour().is_none()
                 && used.latest.remote_tool().is_some();
             (!has_own_rule).then_some(&TOOL)
         });
-        let statements = self.weigh(deeds).into_iter().filter_map(|verdict| {
+        let statements = verdicts.into_iter().filter_map(|verdict| {
             let (object, row) = (verdict.deed.object, &verdict.deed.used.latest);
             let (did, technique) = match verdict.deed.topic {
                 Topic::Session(tool) => {
@@ -186,15 +185,9 @@ impl Case<'_> {
                 }
                 _ => (format!("connected to {object} for the first time"), "T1219"),
             };
-            let server = row
-                .peer_name
-                .as_deref()
-                .map_or_else(|| row.responder.ip.to_string(), str::to_owned);
-            let report = Report {
-                did,
-                evidence: format!("It called {server}"),
-                techniques: vec![technique],
-            };
+            let server = row.peer_name.as_deref().map(str::to_owned);
+            let evidence = format!("It called {}", server.unwrap_or(row.responder.ip.to_string()));
+            let report = Report { did, evidence, techniques: vec![technique] };
             self.state_outbound(&verdict, &report)
         });
         statements.collect()
@@ -202,7 +195,7 @@ impl Case<'_> {
 
     /// The new, rare destination that the host asked a proxy for most often.
     fn proxied_destination(&self, proxy: &Use) -> Option<(&Object<'static>, &Use)> {
-        let rare = self.deeds(
+        let rare = self.weigh_recent(
             |topic| topic == Topic::Destination,
             |_, _, used| {
                 (used.latest.behaviour().is_some()
@@ -210,7 +203,7 @@ impl Case<'_> {
                     .then_some(&BEACON)
             },
         );
-        let deeds = self.weigh(rare).into_iter().map(|verdict| verdict.deed);
+        let deeds = rare.into_iter().map(|verdict| verdict.deed);
         deeds
             .max_by_key(|deed| (deed.used.recent.flows, deed.used.first))
             .map(|deed| (deed.object, deed.used))
@@ -219,7 +212,7 @@ impl Case<'_> {
     fn uploads(&self) -> Vec<Statement> {
         let is_server = self.role.is_protected() || self.host.has_purpose();
         let concern = if is_server { &UPLOAD } else { &COMPUTER_UPLOAD };
-        let deeds = self.deeds(
+        let verdicts = self.weigh_recent(
             |topic| matches!(topic, Topic::Destination | Topic::Proxy),
             |topic, _, used| {
                 let [sent, received] = used.amount(self.since);
@@ -235,7 +228,7 @@ impl Case<'_> {
                 })
             },
         );
-        let statements = self.weigh(deeds).into_iter().filter_map(|verdict| {
+        let statements = verdicts.into_iter().filter_map(|verdict| {
             let deed = verdict.deed;
             let ((object, used), way) = match deed.topic {
                 Topic::Proxy => (

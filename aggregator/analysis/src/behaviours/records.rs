@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use wardmesh_domain::state::detection::alerts::AlertKey;
 
 use super::acts::{Object, Service, Topic};
-use super::baseline::{Among, Key, USERS_MAX, User};
+use super::baseline::USERS_MAX;
 use super::case::Case;
 use super::concerns::{
     BULK_DICOM, Concern, FHIR_HARVESTING, FHIR_HARVESTING_KNOWN, FORGED_HL7, HARVESTING,
@@ -24,7 +24,7 @@ pub(super) fn are_neighbours(one: IpAddr, other: IpAddr) -> bool {
 
 impl Case<'_> {
     pub(super) fn harvesting(&self) -> Vec<Statement> {
-        let deeds = self.deeds(
+        let verdicts = self.weigh_recent(
             |topic| topic == Topic::Queries,
             |_, archive, _| {
                 let calls =
@@ -37,51 +37,37 @@ impl Case<'_> {
                 })
             },
         );
-        let statements = self.weigh(deeds).into_iter().filter_map(|verdict| {
+        let statements = verdicts.into_iter().filter_map(|verdict| {
             let (archive, end) = (verdict.deed.object, &verdict.deed.used.latest.responder);
             let did = format!("listed or retrieved many studies from {}", self.name(end));
             let report = Report { did, evidence: amount(&verdict), techniques: Vec::new() };
             let mut statement = self.state(&verdict, &archive.to_string(), &report)?;
             let transfer = format!("{archive} to {}", self.host.id);
-            statement.replaces.push(AlertKey::new(
-                BULK_DICOM.rule,
-                Some(self.history.site.clone()),
-                &transfer,
-            ));
+            let site = Some(self.history.site.clone());
+            statement.replaces.push(AlertKey::new(BULK_DICOM.rule, site, &transfer));
             Some(statement)
         });
         statements.chain(self.fhir_harvesting()).collect()
     }
 
     fn fhir_harvesting(&self) -> Vec<Statement> {
-        let deeds = self.deeds(
+        let verdicts = self.weigh_recent(
             |topic| topic == Topic::Fhir,
             |_, server, used| {
-                let calls = self.history.get(Topic::Uses(Service::of(&used.latest)), server);
-                let is_known =
-                    self.role != Role::Office && calls.is_some_and(|one| self.is_usual(one));
+                let calls = Topic::Uses(Service::of(&used.latest));
+                let is_known = self.role != Role::Office && self.usually(calls, server);
                 Some(if is_known { &FHIR_HARVESTING_KNOWN } else { &FHIR_HARVESTING })
             },
         );
-        let verdicts = self.weigh(deeds);
         let did = "read many health records from";
         verdicts.iter().filter_map(|verdict| self.on_server(verdict, did, "T1213")).collect()
     }
 
-    /// The hosts that usually send under an application's name.
-    fn owners(&self, name: &Object<'_>) -> Vec<User> {
-        let key = Key::new(Topic::Hl7, name, Among::Site(&self.history.site));
-        self.baseline.usual(key, self.now).copied().collect()
-    }
-
     fn hl7_concern(&self, name: &Object<'_>, used: &Use) -> Option<&'static Concern> {
-        let (owners, host) = (self.owners(name), &self.host);
-        let is_same_model = || {
-            owners
-                .iter()
-                .filter_map(|user| self.other_host(user.id))
-                .any(|owner| owner.kind == host.kind)
-        };
+        let owners = Vec::from_iter(self.usual_at_site(Topic::Hl7, name));
+        let host = &self.host;
+        let kinds = owners.iter().filter_map(|user| Some(self.other_host(user.id)?.kind));
+        let is_same_model = || kinds.clone().any(|kind| kind == host.kind);
         // The units of one model share a name, and an interface engine forwards the messages of others.
         let has_no_owner =
             !(1..USERS_MAX).contains(&owners.len()) || host.is_fixed_function && is_same_model();
@@ -98,10 +84,13 @@ impl Case<'_> {
     }
 
     pub(super) fn hl7_senders(&self) -> Vec<Statement> {
-        let deeds =
-            self.deeds(|topic| topic == Topic::Hl7, |_, name, used| self.hl7_concern(name, used));
-        let statements = self.weigh(deeds).into_iter().filter_map(|verdict| {
-            let (used, owners) = (verdict.deed.used, self.owners(verdict.deed.object));
+        let verdicts = self.weigh_recent(
+            |topic| topic == Topic::Hl7,
+            |_, name, used| self.hl7_concern(name, used),
+        );
+        let statements = verdicts.into_iter().filter_map(|verdict| {
+            let used = verdict.deed.used;
+            let owners = self.usual_at_site(Topic::Hl7, verdict.deed.object).map(|user| user.ip);
             let name = used.latest.peer_name.as_deref()?;
             let report = Report {
                 did: format!(
@@ -115,9 +104,7 @@ impl Case<'_> {
                 techniques: Vec::new(),
             };
             let mut statement = self.state(&verdict, name, &report)?;
-            let normal =
-                format!("That name belongs to {}", some(owners.iter().map(|user| user.ip)));
-            statement.alert.detail.insert("normal".to_owned(), normal);
+            statement.alert.set_detail("normal", format!("That name belongs to {}", some(owners)));
             Some(statement)
         });
         statements.collect()

@@ -46,14 +46,9 @@ impl Case<'_> {
             (Relation::Listed, _) => self.is_listed_job(deed, target),
             // A host that may run code on the target gains nothing from any other service.
             (Relation::OwnAdministrator, Some(target)) => {
-                (self.usually_administers(self.host.id, target.host.id)
-                    || self.administers_domain_of(target))
-                    && (target.role.is_medical()
-                        || self.baseline.is_administrator(
-                            &self.history.site,
-                            self.host.id,
-                            self.now,
-                        ))
+                let is_administrator =
+                    || self.baseline.is_administrator(&self.history.site, self.host.id, self.now);
+                self.usually_administers(target) && (target.role.is_medical() || is_administrator())
             }
             _ if only_connects && is_administration(&deed.used.latest) => false,
             (Relation::UsualReceiver, _) => self.is_usual_receiver(deed),
@@ -86,8 +81,7 @@ impl Case<'_> {
 
     fn is_offered(&self, server: DeviceId, service: Service) -> bool {
         let object = Object::Host(flows::Host::Device(server));
-        let key = Key::new(Topic::Uses(service), &object, Among::Site(&self.history.site));
-        self.baseline.usual(key, self.now).next().is_some()
+        self.usual_at_site(Topic::Uses(service), &object).next().is_some()
     }
 
     fn vendor_verdict(&self, deed: &Deed<'_>) -> Option<Verdict> {
@@ -177,19 +171,16 @@ impl Case<'_> {
         self.is_usual(used) && sent > received
     }
 
-    fn usually_administers(&self, host: DeviceId, target: DeviceId) -> bool {
-        let object = Object::Host(flows::Host::Device(target));
-        let key = Key::new(ANY_TOOL, &object, Among::Site(&self.history.site));
-        self.baseline.usual(key, self.now).any(|user| user.id == host)
-    }
-
-    /// The administrator of one domain controller is that of all.
-    fn administers_domain_of(&self, target: Target) -> bool {
+    /// Whether the host usually administers a target. The administrator of one domain controller is that of all.
+    fn usually_administers(&self, target: Target) -> bool {
+        let object = Object::Host(flows::Host::Device(target.host.id));
         let sessions =
             self.history.uses.iter().filter(|(topic, _)| matches!(topic, Topic::Administers(_)));
         let mut usual =
             sessions.flat_map(|(_, all)| all.values()).filter(|used| self.is_usual(used));
-        target.role == Role::DomainController
-            && usual.any(|used| self.responder(used).is_some_and(|(_, role)| role == target.role))
+        self.usual_at_site(ANY_TOOL, &object).any(|user| user.id == self.host.id)
+            || target.role == Role::DomainController
+                && usual
+                    .any(|used| self.responder(used).is_some_and(|(_, role)| role == target.role))
     }
 }

@@ -3,14 +3,14 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use wardmesh_common::id::{DeviceId, TenantId};
+use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::{Alert, Alerts, Facts};
 use wardmesh_domain::state::detection::findings::{Finding, Severity};
-use wardmesh_domain::uses::{self, Shared, Use, Uses};
+use wardmesh_domain::uses::{self, Shared, Use};
 use wardmesh_store::rollups::HOUR;
 
+use super::Sources;
 use crate::findings::traffic;
 
 /// A relay's act that follows its client's last one by more than this is another client's.
@@ -29,17 +29,9 @@ pub(super) struct Held(VecDeque<Vec<Alert>>);
 
 impl Held {
     /// Replaces the relays' alerts with those that have waited for a number of rounds.
-    pub(super) fn delay(
-        &mut self,
-        state: &State,
-        tenant: &TenantId,
-        uses: &Uses,
-        rounds: usize,
-        alerts: &mut Alerts,
-    ) {
+    pub(super) fn delay(&mut self, sources: &Sources<'_>, rounds: usize, alerts: &mut Alerts) {
         let is_relayed = |alert: &mut Alert| {
-            relay_of(state, tenant, uses, alert)
-                .is_some_and(|(_, shared)| shared.is(Use::Relay) && shared.hides_hosts())
+            relay_of(sources, alert).is_some_and(|(_, one)| one.is(Use::Relay) && one.hides_hosts())
         };
         self.0.push_back(alerts.raise.extract_if(.., is_relayed).collect());
         let due = self.0.len().saturating_sub(rounds);
@@ -51,27 +43,21 @@ impl Held {
 }
 
 /// An alert's source, if it is a suspected or established relay.
-fn relay_of(
-    state: &State,
-    tenant: &TenantId,
-    uses: &Uses,
-    alert: &Alert,
-) -> Option<(DeviceId, Shared)> {
-    let source = state.device(tenant, alert.facts.source?.device?)?;
-    Some((source.id, uses.of(state, source).filter(|one| one.kind == Use::Relay)?))
+fn relay_of(sources: &Sources<'_>, alert: &Alert) -> Option<(DeviceId, Shared)> {
+    let state = sources.state();
+    let source = state.device(sources.tenant, alert.facts.source?.device?)?;
+    Some((source.id, sources.uses.of(&state, source).filter(|one| one.kind == Use::Relay)?))
 }
 
 /// Withdraws an established relay's alert if a client has one of the same rule. Others name a host behind the relay.
-pub(super) fn attribute(state: &State, tenant: &TenantId, uses: &Uses, alerts: &mut Alerts) {
+pub(super) fn attribute(sources: &Sources<'_>, alerts: &mut Alerts) {
     let mut yielded = Vec::new();
     for at in 0..alerts.raise.len() {
         let alert = &alerts.raise[at];
-        let Some((relay, shared)) = relay_of(state, tenant, uses, alert) else { continue };
+        let Some((relay, shared)) = relay_of(sources, alert) else { continue };
         // A gateway passes on messages. Anything else that it does is its own act.
         let may_pass_on = shared.hides_hosts() || alert.facts.protocol.as_deref() == Some("hl7");
-        if shared.is(Use::Relay)
-            && may_pass_on
-            && has_client(state, tenant, relay, alert, &alerts.raise)
+        if shared.is(Use::Relay) && may_pass_on && has_client(sources, relay, alert, &alerts.raise)
         {
             yielded.push(alert.key.clone());
         } else if shared.hides_hosts() {
@@ -82,13 +68,9 @@ pub(super) fn attribute(state: &State, tenant: &TenantId, uses: &Uses, alerts: &
     alerts.clear.extend(yielded);
 }
 
-fn has_client(
-    state: &State,
-    tenant: &TenantId,
-    relay: DeviceId,
-    own: &Alert,
-    alerts: &[Alert],
-) -> bool {
+fn has_client(sources: &Sources<'_>, relay: DeviceId, own: &Alert, alerts: &[Alert]) -> bool {
+    let state = &*sources.state();
+    let tenant = sources.tenant;
     let explains = |Act { facts, severity, at }: Act<'_>| {
         let target = facts.peer.and_then(|peer| state.device(tenant, state.whole_of(peer.device?)));
         // A weaker finding must not hide this one.

@@ -97,7 +97,7 @@ impl Case<'_> {
             Report { did: String::new(), evidence: amount(verdict), techniques: Vec::new() };
         let mut alert = self.alert_of(None, verdict, &verdicts, &report);
         alert.detail.remove(UNCLASSIFIED);
-        alert.detail.insert("bytes".to_owned(), used.recent.bytes.to_string());
+        alert.set_detail("bytes", used.recent.bytes.to_string());
         Some(alert)
     }
 
@@ -169,7 +169,7 @@ impl Case<'_> {
                         used.recent.bytes / MB,
                         peak.div_ceil(MB)
                     );
-                    alert.detail.insert("baseline_bytes".to_owned(), peak.to_string());
+                    alert.set_detail("baseline_bytes", peak.to_string());
                     return Some(alert);
                 }
             }

@@ -36,11 +36,8 @@ impl Case<'_> {
             _ => amount(verdict),
         };
         let did = format!("{did} {}", self.name(&used.latest.responder));
-        self.state(
-            verdict,
-            &verdict.deed.object.to_string(),
-            &Report { did, evidence, techniques: vec![technique] },
-        )
+        let report = Report { did, evidence, techniques: vec![technique] };
+        self.state(verdict, &verdict.deed.object.to_string(), &report)
     }
 
     pub(super) fn directory(&self) -> Vec<Statement> {
@@ -53,7 +50,7 @@ impl Case<'_> {
         ] {
             // Replicating is what domain controllers are for.
             let is_its_job = topic == Topic::Replication && self.role == Role::DomainController;
-            let deeds = self.deeds(
+            let verdicts = self.weigh_recent(
                 |own| own == topic && !is_its_job,
                 |_, _, used| {
                     let [services, weak] = used.amount(self.since);
@@ -66,8 +63,7 @@ impl Case<'_> {
                     })
                 },
             );
-            for new in self
-                .weigh(deeds)
+            for new in verdicts
                 .iter()
                 .filter_map(|verdict| self.on_server(verdict, concern.action, technique))
             {
@@ -81,29 +77,27 @@ impl Case<'_> {
 
     /// A browser opens many connections to its proxy for other reasons.
     pub(super) fn floods(&self) -> Vec<Statement> {
-        let deeds = self.deeds(
+        let verdicts = self.weigh_recent(
             |topic| topic == Topic::Burst,
             |_, object, _| self.history.get(Topic::Proxy, object).is_none().then_some(&FLOOD),
         );
-        let verdicts = self.weigh(deeds);
         let statements = verdicts.iter().filter_map(|verdict| {
             let mut statement = self.on_server(verdict, FLOOD.action, "T1499.002")?;
-            let (server, row) = (verdict.deed.object, &verdict.deed.used.latest);
-            let calls = self.history.get(Topic::Uses(Service::of(row)), server);
-            let is_retrying = calls.is_some_and(|calls| self.is_usual(calls))
+            let server = verdict.deed.object;
+            let row = &verdict.deed.used.latest;
+            let is_retrying = self.usually(Topic::Uses(Service::of(row)), server)
                 && (!row.is_answered() || verdict.relation == Some(Relation::OwnServer));
             statement.grouped = is_retrying.then(|| {
                 let mut alert = statement.alert.clone();
                 alert.key.key = format!("retries to {server}");
-                let (name, site) = (self.name(&row.responder), &self.history.site);
+                let name = self.name(&row.responder);
+                let site = &self.history.site;
                 alert.title = format!(
                     "{name} at {site} may have failed: its usual clients connect again and again"
                 );
                 alert.devices = Vec::from_iter(row.responder.device);
                 alert.facts.source = None;
-                alert
-                    .detail
-                    .insert(SHARED.to_owned(), "It stands for all usual clients".to_owned());
+                alert.set_detail(SHARED, "It stands for all usual clients");
                 alert
             });
             Some(statement)
@@ -112,10 +106,11 @@ impl Case<'_> {
     }
 
     pub(super) fn data(&self) -> Vec<Statement> {
-        let transfers = self.weigh(self.deeds(
+        let transfers = self.weigh_recent(
             |topic| topic == Topic::Transfer,
             |_, _, used| {
-                let ([sent, received], row) = (used.amount(self.since), &used.latest);
+                let [sent, received] = used.amount(self.since);
+                let row = &used.latest;
                 let sender = if sent > received {
                     Some(self.host)
                 } else {
@@ -124,12 +119,8 @@ impl Case<'_> {
                 let holds_no_records = self
                     .responder(used)
                     .is_some_and(|(_, role)| matches!(role, Role::ManagedServer | Role::Other));
-                let (site, roles) = (&self.history.site, [HostRole::Administration]);
                 let is_update = row.protocol.as_deref() == Some("http")
-                    || self
-                        .state
-                        .authorisation(self.tenant, site, &roles, row.responder.ip)
-                        .is_some();
+                    || self.role_of(row.responder.ip, &[HostRole::Administration]).is_some();
                 let concern = match sent > received {
                     true => &DELIVERY,
                     false if holds_no_records && is_update => &DOWNLOAD,
@@ -138,7 +129,7 @@ impl Case<'_> {
                 // `unusual-outbound-volume` reports what devices send.
                 sender.is_none_or(|host| !host.is_fixed_function).then_some(concern)
             },
-        ));
+        );
         let copied = transfers.iter().filter_map(|verdict| match verdict.deed.amount() {
             [sent, received] if sent > received => {
                 self.on_server(verdict, "sent far more than usual to", "T1074.002")

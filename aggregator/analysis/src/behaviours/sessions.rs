@@ -2,20 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::ops::Deref;
 use std::time::Duration;
 
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::alerts::Alert;
 use wardmesh_domain::state::detection::exceptions::vendor_id;
 use wardmesh_domain::state::detection::expectations::TARGET;
 use wardmesh_domain::state::resources::remote_access::VendorApproval;
-use wardmesh_domain::state::{Feature, State};
 use wardmesh_store::rollups::{End, Grain, Query, Row};
 
 use super::Sources;
 use super::sending::receiver;
+use crate::findings::device_within;
 use crate::remote_access::{Sessions, Target, Verdict};
 
 /// Earlier sessions are reviewed again this often, because their devices' classes may have changed.
@@ -36,7 +36,7 @@ pub(super) struct RemoteAccess {
 impl RemoteAccess {
     pub(super) fn note(&mut self, row: &Row) {
         if row.behaviour().is_none() && row.remote_tool().is_some() && row.is_established() {
-            for id in [row.initiator.device, row.responder.device].into_iter().flatten() {
+            for id in row.devices() {
                 let since = self.devices.entry(id).or_insert(row.from);
                 *since = row.from.min(*since);
                 self.due.insert(id);
@@ -44,21 +44,14 @@ impl RemoteAccess {
         }
     }
 
-    pub(super) fn alerts<S: Deref<Target = State>>(
-        &mut self,
-        sources: &Sources<'_, impl Fn() -> S>,
-    ) -> io::Result<Vec<Alert>> {
-        let now = (sources.state)().at();
-        let approvals: Vec<_> =
-            (sources.state)().vendor_approvals(sources.tenant).cloned().collect();
+    pub(super) fn alerts(&mut self, sources: &Sources<'_>) -> io::Result<Vec<Alert>> {
+        let now = sources.state().at();
+        let approvals: Vec<_> = sources.state().vendor_approvals(sources.tenant).cloned().collect();
         if approvals != self.approvals || now.since(self.reviewed) >= REVIEW_EVERY {
             self.due.extend(self.devices.keys());
             (self.approvals, self.reviewed) = (approvals, now);
         }
-        let target = |id| {
-            let state = (sources.state)();
-            Target::of(&*state.shown(state.device(sources.tenant, state.whole_of(id))?)?)
-        };
+        let target = |id| Target::of(&*device_within(&sources.state(), sources.tenant, id, None)?);
         let medical: Vec<_> =
             std::mem::take(&mut self.due).into_iter().filter(|id| target(*id).is_some()).collect();
         let Some(since) = medical.iter().filter_map(|id| self.devices.get(id)).min().copied()
@@ -81,7 +74,7 @@ impl RemoteAccess {
             }
         })?;
         self.is_cut |= sessions.is_cut;
-        let has_paths = (sources.state)().has(Feature::Paging);
+        let has_paths = sources.state().has(Feature::Paging);
         let alerts = sessions.finish().filter_map(|session| {
             if let (Verdict::Approved, Some(vendor)) = session.review(&self.approvals) {
                 let terms = self.approvals.iter().rfind(|one| {
@@ -94,21 +87,21 @@ impl RemoteAccess {
                     .note(terms.map(|one| vendor_id(one.index)), session.row.counts.first);
             }
             let mut alert = session.alert(&self.approvals, has_paths, |end| sources.name(end))?;
-            let (place, target) =
-                ((sources.tenant, &session.row.site), receiver(&session.row).to_string());
+            let place = (sources.tenant, &session.row.site);
+            let target = receiver(&session.row).to_string();
             let act = (alert.key.rule.as_str(), alert.severity);
-            let answer = (sources.state)().expectation(place, act, alert.facts.source, &target);
-            alert.detail.insert(TARGET.to_owned(), target);
+            let answer = sources.state().expectation(place, act, alert.facts.source, &target);
+            alert.set_detail(TARGET, target);
             (!sources.excuses.note(answer, alert.at)).then_some(alert)
         });
         Ok(alerts.collect())
     }
 }
 
-impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
+impl Sources<'_> {
     /// An end with the device that it had before people merged that into another. Its findings then follow a split.
     fn unmerged(&self, end: End) -> End {
-        let state = (self.state)();
+        let state = self.state();
         let has_address =
             |id: &DeviceId| state.device(self.tenant, *id).is_some_and(|row| row.has_ip(end.ip));
         let whole =

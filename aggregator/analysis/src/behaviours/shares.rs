@@ -82,21 +82,16 @@ impl Case<'_> {
         let rewritten = (rewritten + unknown[0].min(unknown[1])).min(written.min(removed));
         let documents =
             self.history.get(Topic::Documents, server).map_or(0, |one| one.amount(self.since)[0]);
-        let has_used_admin_share = self.has_used_admin_share(server);
+        let has_used_admin_share = self.history.has_recent(SHARE, server);
         Changes { written, removed, rewritten, documents, has_used_admin_share }
     }
 
-    fn has_used_admin_share(&self, server: &Object<'static>) -> bool {
-        let uses = self.history.get(SHARE, server);
-        uses.is_some_and(|one| one.recent.flows > 0)
-    }
-
     pub(super) fn file_changes(&self) -> Vec<Statement> {
-        let deeds = self.deeds(
+        let verdicts = self.weigh_recent(
             |topic| topic == Topic::Files,
             |_, server, used| Some(self.changes(server, used).kind().concern),
         );
-        let statements = self.weigh(deeds).into_iter().filter_map(|verdict| {
+        let statements = verdicts.into_iter().filter_map(|verdict| {
             let Kind { did, technique, .. } =
                 self.changes(verdict.deed.object, verdict.deed.used).kind();
             self.on_server(&verdict, did, technique)
@@ -105,10 +100,10 @@ impl Case<'_> {
     }
 
     fn write_concern(&self, server: &Object<'static>, used: &Use) -> Option<&'static Concern> {
-        let is_client = self.history.get(SMB, server).is_some_and(|calls| self.is_usual(calls));
+        let is_client = self.usually(SMB, server);
         match self.responder(used)?.1 {
             // `remote-administration` weighs these.
-            _ if self.has_used_admin_share(server) => None,
+            _ if self.history.has_recent(SHARE, server) => None,
             Role::DomainController if self.role == Role::DomainController => None,
             Role::DomainController => Some(&SCRIPT_WRITE),
             role if !role.is_protected() => None,
@@ -124,22 +119,18 @@ impl Case<'_> {
 
     /// One statement for each server, unless another is as grave.
     pub(super) fn first_writes(&self, others: &[Statement]) -> Vec<Statement> {
-        let deeds = self.deeds(
+        let verdicts = self.weigh_recent(
             |topic| matches!(topic, Topic::Writes(_)) && self.period.knows_shares(self.now),
             |_, server, used| self.write_concern(server, used),
         );
-        let mut verdicts = self.weigh(deeds);
+        let mut verdicts = verdicts;
         verdicts.sort_by_key(|one| one.deed.object);
         let by_server = verdicts.chunk_by(|one, next| one.deed.object == next.deed.object);
-        let statements = by_server.filter_map(gravest).filter_map(|verdict| {
+        let uncovered = by_server
+            .filter_map(gravest)
+            .filter(|one| !others.iter().any(|other| other.covers(one)));
+        let statements = uncovered.filter_map(|verdict| {
             let (_, role) = self.responder(verdict.deed.used)?;
-            let ip = verdict.deed.used.latest.responder.ip;
-            if others
-                .iter()
-                .any(|other| other.alert.severity >= verdict.severity && other.reaches(ip))
-            {
-                return None;
-            }
             let technique = if role == Role::DomainController { "T1484.001" } else { "T1080" };
             self.on_server(verdict, "changed files for the first time on a share of", technique)
         });

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
 use std::net::IpAddr;
-use std::ops::Deref;
 use std::time::Duration;
 
 use ipnet::IpNet;
@@ -13,13 +12,12 @@ use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Endpoint};
 use wardmesh_domain::state::detection::expectations::{TARGET, TARGET_SEPARATOR};
 use wardmesh_domain::state::detection::findings::Severity;
-use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_store::rollups::{Counts, DAY, Grain, HOUR, Query, Row};
 
 use super::baseline::Baseline;
-use super::hosts::Host;
+use super::hosts::{Host, model_or_class};
 use super::statements::span;
-use super::{Excuses, Sources, WINDOW, sweeps};
+use super::{Sources, WINDOW, sweeps};
 use crate::cmms::units::{Inputs, Units};
 
 const RULE: &str = "devices-silent";
@@ -107,10 +105,9 @@ impl Pulses {
                 Some(pulses) => pulses,
                 None => self.sites.entry(row.site.clone()).or_default(),
             };
-            let (key, new) = (
-                (host.id, row.port.unwrap_or_default()),
-                Pulse { last: row.counts.last, ip: own.ip, server: other.ip, kind: host.kind },
-            );
+            let key = (host.id, row.port.unwrap_or_default());
+            let new =
+                Pulse { last: row.counts.last, ip: own.ip, server: other.ip, kind: host.kind };
             match pulses.get_mut(&key) {
                 Some(known) if known.last < new.last => *known = new,
                 None if is_regular(&row.counts) => _ = pulses.insert(key, new),
@@ -119,12 +116,12 @@ impl Pulses {
         }
     }
 
-    pub(super) fn alerts<S: Deref<Target = State>>(
+    pub(super) fn alerts(
         &mut self,
-        sources: &Sources<'_, impl Fn() -> S>,
+        sources: &Sources<'_>,
         baseline: &Baseline,
     ) -> io::Result<Vec<Alert>> {
-        let (mut alerts, at) = (Vec::new(), (sources.state)().at());
+        let (mut alerts, at) = (Vec::new(), sources.state().at());
         if at.since(self.checked) < CHECK_EVERY {
             return Ok(alerts);
         }
@@ -136,7 +133,7 @@ impl Pulses {
             for stop in stops(pulses, period.last) {
                 let (first, id) = stop.devices[0];
                 if !period.is_new(first, period.last)
-                    || lost_sight(&(sources.state)(), sources.tenant, site, first)
+                    || lost_sight(&sources.state(), sources.tenant, site, first)
                 {
                     continue;
                 }
@@ -148,12 +145,7 @@ impl Pulses {
                 unusual.extend(verdict.then_some(stop));
             }
             excuse_absent(sources, &mut unusual);
-            alerts.extend(alert(
-                (&(sources.state)(), &sources.excuses),
-                (sources.tenant, site),
-                unusual,
-                period.last,
-            ));
+            alerts.extend(alert(sources, site, unusual, period.last));
         }
         Ok(alerts)
     }
@@ -196,18 +188,15 @@ fn stops(pulses: &HashMap<(DeviceId, u16), Pulse>, now: Timestamp) -> Vec<Stop> 
 }
 
 /// Leaves out the devices that are out of service. Unreadable statements excuse nothing.
-fn excuse_absent<S: Deref<Target = State>>(
-    sources: &Sources<'_, impl Fn() -> S>,
-    stops: &mut Vec<Stop>,
-) {
+fn excuse_absent(sources: &Sources<'_>, stops: &mut Vec<Stop>) {
     if stops.is_empty() {
         return;
     }
-    let inputs = Inputs::of(&(sources.state)(), sources.tenant);
+    let inputs = Inputs::of(&sources.state(), sources.tenant);
     let Ok(units) = Units::of(&inputs) else { return };
-    let state = (sources.state)();
+    let state = sources.state();
     let is_absent = |id| {
-        let device = state.device(sources.tenant, id).and_then(|row| state.shown(row));
+        let device = state.shown_device(sources.tenant, id);
         let absence = device.and_then(|device| {
             units.service.of_device(&device, state.parts_of(&device), state.at())
         });
@@ -237,40 +226,27 @@ fn lost_sight(state: &State, tenant: &TenantId, site: &SiteId, stop: Timestamp) 
 }
 
 /// Whether most of the devices had been reporting steadily, and have no habit of stopping at this time of day.
-fn is_unusual<S: Deref<Target = State>>(
-    sources: &Sources<'_, impl Fn() -> S>,
-    site: &SiteId,
-    stop: &Stop,
-) -> io::Result<bool> {
+fn is_unusual(sources: &Sources<'_>, site: &SiteId, stop: &Stop) -> io::Result<bool> {
     let mut hours: BTreeMap<_, _> = stop
         .devices
         .iter()
         .take(SAMPLED)
         .map(|(last, id)| (*id, (*last, BTreeMap::<_, Counts>::new())))
         .collect();
-    let (devices, since) =
-        (Some(hours.keys().copied().collect()), Some(stop.devices[0].0.minus(WINDOW)));
-    let scanned = sources.scan(
-        &Query {
-            sites: Some(vec![site.clone()]),
-            devices,
-            since,
-            grain: Grain::Hour,
-            ..sources.query()
-        },
-        |row| {
-            for id in [row.initiator.device, row.responder.device]
-                .into_iter()
-                .flatten()
-                .filter(|_| row.port == Some(stop.port) && is_report(row))
-            {
-                hours
-                    .get_mut(&id)
-                    .into_iter()
-                    .for_each(|(_, own)| own.entry(row.from).or_default().add(&row.counts));
+    let query = Query {
+        sites: Some(vec![site.clone()]),
+        devices: Some(hours.keys().copied().collect()),
+        since: Some(stop.devices[0].0.minus(WINDOW)),
+        grain: Grain::Hour,
+        ..sources.query()
+    };
+    let scanned = sources.scan(&query, |row| {
+        for id in row.devices().filter(|_| row.port == Some(stop.port) && is_report(row)) {
+            if let Some((_, own)) = hours.get_mut(&id) {
+                own.entry(row.from).or_default().add(&row.counts);
             }
-        },
-    )?;
+        }
+    })?;
     let is_broken = |(last, hours): &&(Timestamp, BTreeMap<Timestamp, Counts>)| {
         // Runs of reports without a long silence, and the ends of those that were steady.
         let mut runs: Vec<Counts> = Vec::new();
@@ -305,42 +281,32 @@ fn is_unusual<S: Deref<Target = State>>(
 }
 
 fn alert(
-    (state, excuses): (&State, &Excuses),
-    (tenant, site): (&TenantId, &SiteId),
-    stops: Vec<Stop>,
+    sources: &Sources<'_>,
+    site: &SiteId,
+    mut stops: Vec<Stop>,
     now: Timestamp,
 ) -> Option<Alert> {
+    let state = sources.state();
+    let tenant = sources.tenant;
     let name = |stop: &Stop| match stop.shared {
         Shared::Subnet(subnet) => format!("subnet {subnet}"),
         Shared::Server(server) => format!("server {server}"),
         Shared::Model(_) => {
-            let device = state.device(tenant, stop.devices[0].1).and_then(|row| state.shown(row));
-            format!(
-                "model {}",
-                device
-                    .as_ref()
-                    .and_then(|one| one.value(Field::Model).or(one.value(Field::Class)))
-                    .unwrap_or("unknown")
-            )
+            let device = state.shown_device(tenant, stop.devices[0].1);
+            format!("model {}", device.as_deref().and_then(model_or_class).unwrap_or("unknown"))
         }
     };
-    let stops: Vec<_> = stops
-        .into_iter()
-        .filter(|stop| {
-            !excuses.note(
-                state.expectation((tenant, site), (RULE, Severity::High), None, &name(stop)),
-                stop.devices[0].0,
-            )
-        })
-        .collect();
+    stops.retain(|stop| {
+        let answer = state.expectation((tenant, site), (RULE, Severity::High), None, &name(stop));
+        !sources.excuses.note(answer, stop.devices[0].0)
+    });
     let largest =
         stops.iter().max_by_key(|stop| (stop.devices.len(), std::cmp::Reverse(stop.among)))?;
     let shared = Vec::from_iter(BTreeSet::from_iter(stops.iter().map(name)));
     let of_all = stops.iter().filter(|stop| stop.devices.len() == largest.devices.len()).map(name);
-    let (devices, at) = (
-        BTreeSet::from_iter(stops.iter().flat_map(|stop| &stop.devices).map(|(_, id)| *id)),
-        largest.devices.last()?.0,
-    );
+    let devices =
+        BTreeSet::from_iter(stops.iter().flat_map(|stop| &stop.devices).map(|(_, id)| *id));
+    let at = largest.devices.last()?.0;
     let title = format!(
         "{} medical devices at {site} stopped reporting together: {}",
         devices.len(),
@@ -356,12 +322,10 @@ fn alert(
         span(now.since(at))
     );
     let normal =
-        "They report every few minutes or more often, and do not usually stop at this time of day"
-            .to_owned();
-    alert.detail.extend(
-        [("evidence", evidence), ("normal", normal), (TARGET, shared.join(TARGET_SEPARATOR))]
-            .map(|(key, text)| (key.to_owned(), text)),
-    );
+        "They report every few minutes or more often, and do not usually stop at this time of day";
+    alert.set_detail("evidence", evidence);
+    alert.set_detail("normal", normal);
+    alert.set_detail(TARGET, shared.join(TARGET_SEPARATOR));
     alert.facts.peer = stops.iter().find_map(|stop| match stop.shared {
         Shared::Server(ip) => Some(Endpoint {
             device: state.holder_of(tenant, site, ip, at),

@@ -53,13 +53,18 @@ impl Statement {
     pub(super) fn reaches(&self, ip: IpAddr) -> bool {
         self.alert.targets.iter().any(|(target, _)| *target == ip)
     }
+
+    /// Whether it reaches a verdict's target, and is as severe.
+    pub(super) fn covers(&self, verdict: &Verdict<'_>) -> bool {
+        self.alert.severity >= verdict.severity
+            && self.reaches(verdict.deed.used.latest.responder.ip)
+    }
 }
 
 /// Marks an alert as a harmless change, which is part of no incident and goes into the daily digest.
 pub(super) fn mark_change(alert: &mut Alert) {
-    alert.detail.insert(CHANGE.to_owned(), "It needs no action".to_owned());
-    let routine = "It is a change that can do no harm by itself";
-    alert.detail.insert(ROUTINE.to_owned(), routine.to_owned());
+    alert.set_detail(CHANGE, "It needs no action");
+    alert.set_detail(ROUTINE, "It is a change that can do no harm by itself");
 }
 
 /// Adds numbers to an alert as data.
@@ -125,13 +130,11 @@ impl Case<'_> {
         let title = format!("{} at {site} {}", source.address().unwrap_or_default(), report.did);
         let mut alert = Alert::new(key, severity, title, at);
         (alert.devices, alert.facts.source) = (vec![self.host.id], Some(source));
-        alert.detail.extend([
-            ("evidence".to_owned(), report.evidence.clone()),
-            ("normal".to_owned(), normal),
-        ]);
+        alert.set_detail("evidence", &report.evidence);
+        alert.set_detail("normal", normal);
         if !report.techniques.is_empty() {
             let techniques = Vec::from_iter(BTreeSet::from_iter(report.techniques.iter().copied()));
-            alert.detail.insert(TECHNIQUES.to_owned(), techniques.join(", "));
+            alert.set_detail(TECHNIQUES, techniques.join(", "));
         }
         alert
     }
@@ -178,11 +181,11 @@ impl Case<'_> {
         let key = self.key(main.deed.concern.rule, subject);
         let mut alert = self.alert(key, (main.severity, at), report, self.normal(main));
         let began = all.iter().map(|one| one.deed.began()).fold(at, Ord::min);
-        alert.detail.insert("began".to_owned(), began.to_string());
+        alert.set_detail("began", began.to_string());
         self.add_weights(&mut alert, main);
         let targets = BTreeSet::from_iter(all.iter().map(|one| one.deed.object.to_string()));
         if targets.len() <= TARGETS_MAX {
-            alert.detail.insert(TARGET.to_owned(), Vec::from_iter(targets).join(TARGET_SEPARATOR));
+            alert.set_detail(TARGET, Vec::from_iter(targets).join(TARGET_SEPARATOR));
         }
         alert.facts.peer = endpoint(row.responder);
         if alert.facts.peer.is_some() {
@@ -204,7 +207,7 @@ impl Case<'_> {
         let concern = verdict.deed.concern;
         let relation = verdict.relation.map(|relation| relation.words().to_owned());
         if verdict.relation == Some(Relation::Listed) {
-            alert.detail.insert(ROUTINE.to_owned(), "authorised as administration".to_owned());
+            alert.set_detail(ROUTINE, "authorised as administration");
             self.note_listed_job(alert.at);
         }
         self.mark_unclassified(alert, verdict);
@@ -227,7 +230,7 @@ impl Case<'_> {
     ) -> Option<Statement> {
         self.stands(verdict, target).then_some(())?;
         let mut alert = self.alert_of(Some(target), verdict, std::slice::from_ref(verdict), report);
-        alert.detail.insert(TARGET.to_owned(), target.to_owned());
+        alert.set_detail(TARGET, target);
         Some(self.share(alert, verdict, (target, target), report))
     }
 
@@ -242,11 +245,7 @@ impl Case<'_> {
         if verdict.precedent != Precedent::Shared {
             return alert.into();
         }
-        let key = |key| {
-            let mut own = alert.key.clone();
-            own.key = key;
-            own
-        };
+        let key = |key| AlertKey { key, ..alert.key.clone() };
         let sharers =
             self.sharers(&verdict.deed).into_iter().map(|user| user.id).chain([self.host.id]);
         let replaces = sharers.map(|id| key(format!("{id} to {subject}"))).collect();
@@ -255,9 +254,9 @@ impl Case<'_> {
         shared.title =
             format!("Many hosts at {} share a change: each {}", self.history.site, report.did);
         shared.facts.source = None;
-        shared.detail.insert(
-            SHARED.to_owned(),
-            "One decision about this target settles it for all hosts of the site".to_owned(),
+        shared.set_detail(
+            SHARED,
+            "One decision about this target settles it for all hosts of the site",
         );
         if verdict.is_change {
             mark_change(&mut shared);

@@ -267,7 +267,7 @@ impl Case<'_> {
             self.weigh(vec![Deed::new(concern, Topic::Scan, &object, &used, self.since)]);
         let report = report(&span(total.counts.last.since(used.first)));
         let mut alert = self.alert_of(None, verdicts.first()?, &verdicts, &report);
-        alert.detail.insert("began".to_owned(), total.counts.first.to_string());
+        alert.set_detail("began", total.counts.first.to_string());
         alert.detail.remove(TARGET);
         alert.facts.transport = Some(total.transport);
         let ports = BTreeSet::from_iter(tried.iter().filter_map(|one| one.service.1));
@@ -278,14 +278,17 @@ impl Case<'_> {
         Some(alert)
     }
 
+    fn is_scan_excused(&self, concern: &Concern, target: &str, alert: &Alert) -> bool {
+        self.is_excused((concern.rule, concern.roles), target, (alert.severity, alert.at))
+    }
+
     /// `tried` are the ports that are new to the host.
     fn port_scan(&self, tried: &[Attempt<'_>]) -> Option<Alert> {
         let Attempt { ip, target, .. } = *tried.first()?;
-        let concern = &PORT_SCAN;
         let closed = count(tried, |one| !one.has_answered);
         let device = self.state.holder_of(self.tenant, &self.history.site, ip, target.last);
         let peer = End { ip, device, external: target.is_external };
-        let mut alert = self.scan(concern, peer, tried, |time| Report {
+        let mut alert = self.scan(&PORT_SCAN, peer, tried, |time| Report {
             did: format!("scanned many ports of {ip}"),
             evidence: format!(
                 "It tried {} ports in {time}, and {closed} did not answer",
@@ -293,16 +296,14 @@ impl Case<'_> {
             ),
             techniques: Vec::new(),
         })?;
-        alert.detail.insert("normal".to_owned(), "It had not used these ports before".to_owned());
+        alert.set_detail("normal", "It had not used these ports before");
         add_amounts(&mut alert, [("ports", tried.len() as u64), ("unanswered", closed as u64)]);
         alert.targets = vec![(ip, closed < tried.len())];
         let target = crate::flows::Host::from(&peer).to_string();
-        (!self.is_excused((concern.rule, concern.roles), &target, (alert.severity, alert.at)))
-            .then_some(alert)
+        (!self.is_scan_excused(&PORT_SCAN, &target, &alert)).then_some(alert)
     }
 
     fn host_scan(&self, tried: &[Attempt<'_>]) -> Option<Alert> {
-        let concern = &HOST_SCAN;
         let services = BTreeSet::from_iter(tried.iter().map(|one| one.service));
         let mut answers = BTreeMap::<_, (bool, &Target)>::new();
         for one in tried {
@@ -319,7 +320,7 @@ impl Case<'_> {
         let names =
             services.iter().map(|one| service_name(*one).to_uppercase().replace(' ', " port "));
         let nobody = End { ip: Ipv4Addr::UNSPECIFIED.into(), device: None, external: false };
-        let mut alert = self.scan(concern, nobody, tried, |time| Report {
+        let mut alert = self.scan(&HOST_SCAN, nobody, tried, |time| Report {
             did: format!("scanned {} on {} addresses in {time}{place}", some(names), answers.len()),
             evidence: format!(
                 "{answered} of the addresses answered, and {unknown} have no known device"
@@ -328,20 +329,15 @@ impl Case<'_> {
         })?;
         let polled = services.iter().map(|one| self.polled(*one)).max()?;
         let normal = format!("It usually uses this service on {}", counted(polled as u64, "host"));
-        alert.detail.insert("normal".to_owned(), normal);
+        alert.set_detail("normal", normal);
         add_amounts(
             &mut alert,
             [("addresses", answers.len() as u64), ("answered", answered as u64)],
         );
         let reached = answers.iter().filter(|(_, (answered, one))| *answered || one.is_device);
         alert.targets = reached.map(|(ip, (answered, _))| (*ip, *answered)).collect();
-        let is_excused = |one: &Service| {
-            self.is_excused(
-                (concern.rule, concern.roles),
-                &service_name(*one),
-                (alert.severity, alert.at),
-            )
-        };
+        let is_excused =
+            |one: &Service| self.is_scan_excused(&HOST_SCAN, &service_name(*one), &alert);
         (!services.iter().all(is_excused)).then_some(alert)
     }
 }

@@ -2,16 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
-use std::ops::Deref;
 use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::Alert;
 use wardmesh_store::rollups::{DAY, Grain, Query, Row, floor};
 
-use super::case::Case;
 use super::concerns::INTERNET_BYTES_MIN;
 use super::history::History;
 use super::hosts::Host;
@@ -116,12 +113,9 @@ impl Volumes {
 }
 
 impl Fleet {
-    pub(super) fn volume_alerts<S: Deref<Target = State>>(
-        &mut self,
-        sources: &Sources<'_, impl Fn() -> S>,
-    ) -> io::Result<Vec<Alert>> {
+    pub(super) fn volume_alerts(&mut self, sources: &Sources<'_>) -> io::Result<Vec<Alert>> {
         let mut alerts = Vec::new();
-        let now = (sources.state)().at();
+        let now = sources.state().at();
         for chunk in self.volumes.take_due(now).chunks(SENDERS_PER_SCAN) {
             let mut senders = BTreeMap::<_, Vec<_>>::new();
             for ((site, id), sent) in
@@ -163,39 +157,32 @@ impl Fleet {
                 self.volumes.examined.entry(*id).and_modify(|one| one.busiest_hour_bytes = bytes);
             }
             // A server has thousands of contacts. A relation only lowers a finding, so they are read for the senders with one.
-            senders.retain(|_, own| own.iter().any(|one| !self.alerts_of(sources, one).is_empty()));
+            let alerts_of = |(history, sending): &(History, Sending)| {
+                self.evaluate(sources, history, |case| case.volumes(sending))
+            };
+            senders.retain(|_, own| own.iter().any(|one| !alerts_of(one).is_empty()));
             if senders.is_empty() {
                 continue;
             }
             let query = Query { devices: Some(senders.keys().copied().collect()), ..query };
             sources.rollups.scan(&query, sources.state, |row| {
-                for id in [row.initiator.device, row.responder.device].into_iter().flatten() {
+                for id in row.devices() {
                     let own = senders.get_mut(&id).into_iter().flatten();
                     own.for_each(|(history, _)| history.add_contact(row));
                 }
             })?;
-            alerts.extend(senders.values().flatten().flat_map(|one| self.alerts_of(sources, one)));
+            alerts.extend(senders.values().flatten().flat_map(alerts_of));
         }
         Ok(alerts)
     }
-
-    fn alerts_of<S: Deref<Target = State>>(
-        &self,
-        sources: &Sources<'_, impl Fn() -> S>,
-        (history, sending): &(History, Sending),
-    ) -> Vec<Alert> {
-        let state = (sources.state)();
-        let case = Case::new((&state, sources.tenant), (self, &sources.excuses), history);
-        case.map(|case| case.volumes(sending)).unwrap_or_default()
-    }
 }
 
-impl<S: Deref<Target = State>, F: Fn() -> S> Sources<'_, F> {
+impl Sources<'_> {
     /// Whether a sender has been seen for long enough to be compared with itself.
     fn has_baseline(&self, (site, id): &Sender) -> bool {
-        let state = (self.state)();
+        let state = self.state();
         let learning = state.learning_period(self.tenant, site);
-        let device = state.device(self.tenant, *id).and_then(|row| state.shown(row));
+        let device = state.shown_device(self.tenant, *id);
         device.is_some_and(|device| device.last_seen.since(device.first_seen) + DAY >= learning)
     }
 }

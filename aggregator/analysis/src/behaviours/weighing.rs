@@ -98,16 +98,16 @@ fn telling_protocol(used: &Use) -> Option<&str> {
 }
 
 impl<'a> Case<'a> {
-    /// The recent acts of some topics that a rule is concerned with.
-    pub(super) fn deeds(
+    /// Weighs the recent acts of some topics that a rule is concerned with.
+    pub(super) fn weigh_recent(
         &self,
         is_wanted: impl Fn(Topic) -> bool,
         concern: impl Fn(Topic, &Object<'static>, &Use) -> Option<&'static Concern>,
-    ) -> Vec<Deed<'a>> {
+    ) -> Vec<Verdict<'a>> {
         let deeds = self.history.recent(is_wanted).filter_map(|(topic, object, used)| {
             Some(Deed::new(concern(topic, object, used)?, topic, object, used, self.since))
         });
-        deeds.collect()
+        self.weigh(deeds.collect())
     }
 
     /// Compares the deeds of one rule with history, and keeps those that are to be reported.
@@ -173,12 +173,8 @@ impl<'a> Case<'a> {
             Some(_) => deed.is_within(used.peak(deed.since)) || self.is_in_baseline(deed),
         };
         let who = (&self.history.site, &self.host);
-        let mut common = self.baseline.common_groups(
-            who,
-            (deed.topic, deed.object),
-            concern.common_with,
-            self.now,
-        );
+        let act = (deed.topic, deed.object);
+        let mut common = self.baseline.common_groups(who, act, concern.common_with, self.now);
         is_own || common.any(|key| deed.is_within(self.baseline.peak(key)))
     }
 

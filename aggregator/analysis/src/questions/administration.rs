@@ -25,7 +25,7 @@ pub(crate) fn unlisted(
     site: &SiteId,
     id: DeviceId,
 ) -> Option<IpAddr> {
-    let device = state.shown(state.device(tenant, id)?)?;
+    let device = state.shown_device(tenant, id)?;
     let ip = device.ips.iter().max_by_key(|own| (own.ip.is_ipv4(), own.last_seen))?.ip;
     let roles = [HostRole::Administration, HostRole::Scanner];
     state.authorisation(tenant, site, &roles, ip).is_none().then_some(ip)
@@ -39,7 +39,7 @@ pub fn open(state: &State, tenant: &TenantId, site: &SiteId) -> Option<Question>
     let subjects = members.into_iter().filter_map(|(id, member)| {
         Some(Subject {
             key: unlisted(state, tenant, site, id)?.to_string(),
-            name: DeviceSummary::of(&*state.shown(state.device(tenant, id)?)?).name,
+            name: DeviceSummary::of(&*state.shown_device(tenant, id)?).name,
             device: Some(id),
             evidence: member.detail.clone(),
             dependents: Dependents { is_revealing: true, all: 1, ..Dependents::default() },

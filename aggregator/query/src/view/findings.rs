@@ -233,6 +233,14 @@ impl View<'_> {
         self.state.status_of(finding)
     }
 
+    pub fn is_question(&self, finding: &Finding) -> bool {
+        self.state.is_question(&finding.rule, finding.severity)
+    }
+
+    pub(crate) fn is_in_pending_incident(&self, finding: &Finding) -> bool {
+        self.state.incident_of(finding).is_some_and(|one| self.status_of(one).is_pending())
+    }
+
     pub fn suppression_of(&self, finding: &Finding) -> Option<&Suppression> {
         self.state.suppression_of(finding).filter(|one| self.sees_suppression(one))
     }

@@ -194,6 +194,11 @@ impl Row {
         })
     }
 
+    /// The devices at its two ends.
+    pub fn devices(&self) -> impl Iterator<Item = DeviceId> + use<> {
+        [self.initiator.device, self.responder.device].into_iter().flatten()
+    }
+
     /// Bit `h` is set if a flow began in UTC hour `h`.
     pub const fn active_hours(&self) -> u32 {
         self.hours

@@ -26,7 +26,7 @@ pub(super) fn keep(running: &Running) -> std::io::Result<()> {
     revocations::keep(&running.replica, &folders)
 }
 
-fn fault(cause: &std::io::Error) -> Fault {
+pub(super) fn fault(cause: &std::io::Error) -> Fault {
     let message = format!("a restore could give revoked access back: cannot write {cause}");
     Fault::failure("backup", message, "make that folder writable, and free space on its disk")
 }

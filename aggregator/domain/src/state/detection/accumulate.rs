@@ -150,14 +150,12 @@ impl State {
     }
 
     /// A further medical target reopens an acknowledged finding. Only the first escalates an open one, as a scan reports every few seconds.
-    fn announce_spread(&mut self, mut finding: Finding, is_first: bool) {
+    fn announce_spread(&mut self, finding: Finding, is_first: bool) {
         if finding.severity <= Severity::Low || !self.status_of(&finding).is_pending() {
             return;
         }
         if finding.status == Status::Ack {
-            (finding.status, finding.changed_at) = (Status::Open, self.core.at);
-            finding.revision = finding.revision.saturating_add(1);
-            self.store_finding(finding);
+            self.revise(Finding { status: Status::Open, ..finding });
         } else if is_first {
             let change = FindingChange::of(&finding, Transition::Escalated);
             self.record_change(&finding.cause.tenant, Changed::Finding(change));

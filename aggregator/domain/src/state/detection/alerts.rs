@@ -158,6 +158,18 @@ impl Alert {
         }
     }
 
+    /// Adds a device, with the line that the finding keeps for it.
+    #[must_use]
+    pub fn about(mut self, device: DeviceId, line: impl Into<String>) -> Self {
+        self.devices.push(device);
+        self.set_detail(LATEST, line);
+        self
+    }
+
+    pub fn set_detail(&mut self, member: &str, text: impl Into<String>) {
+        self.detail.insert(member.to_owned(), text.into());
+    }
+
     /// One occurrence of a signal or deviation; `None` if the catalogue lacks the rule.
     pub(in crate::state) fn catalogued(
         rule: &str,
@@ -252,10 +264,8 @@ impl State {
             if let Some(incident) = self.incident(tenant, rule, site, (at, evidence)) {
                 incident.note(device, (at, what), evidence);
             }
-        } else if let Some(mut alert) = Alert::catalogued(rule, site, at, evidence) {
-            alert.devices.push(device);
-            alert.detail.insert(LATEST.to_owned(), what.to_owned());
-            self.alert(tenant, alert);
+        } else if let Some(alert) = Alert::catalogued(rule, site, at, evidence) {
+            self.alert(tenant, alert.about(device, what));
         }
     }
 }

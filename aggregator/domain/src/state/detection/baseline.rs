@@ -294,7 +294,7 @@ impl State {
                 }
             };
             alert.devices.push(device);
-            alert.detail.insert(LATEST.to_owned(), what);
+            alert.set_detail(LATEST, what);
             if matches!(key.1, Counterpart::Address(ip) if self.is_in_pool(&tenant, ip)) {
                 alert.mark_routine("the fleet uses several addresses of this network");
             }

@@ -9,7 +9,7 @@ use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 
-use super::alerts::{Alert, LATEST};
+use super::alerts::Alert;
 use super::findings::EventRef;
 use crate::correlate::NEWS;
 use crate::state::effects::Effects;
@@ -126,10 +126,8 @@ impl State {
             if let Some(routine) = routine
                 && let Some(mut alert) = Alert::catalogued(name, &site, at, evidence)
             {
-                alert.devices.push(id);
-                alert.detail.insert(LATEST.to_owned(), what);
                 alert.mark_routine(routine);
-                self.alert(&tenant, alert);
+                self.alert(&tenant, alert.about(id, what));
             } else {
                 self.note_deviation(&tenant, name, &site, id, (at, &what), evidence);
             }

@@ -202,11 +202,6 @@ impl State {
         }
     }
 
-    fn revise(&mut self, mut finding: Finding) {
-        (finding.revision, finding.changed_at) = (finding.revision.saturating_add(1), self.core.at);
-        self.store_finding(finding);
-    }
-
     /// The same finding under another key.
     fn rekeyed(finding: &Finding, key: &AlertKey) -> Finding {
         let mut next = Finding { cause: key.cause(&finding.cause.tenant), ..finding.clone() };

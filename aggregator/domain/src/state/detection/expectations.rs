@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
-use std::ops::Bound::{Included, Unbounded};
+use std::ops::Bound::Included;
 
 use wardmesh_common::id::{DeviceId, FindingId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
@@ -11,7 +11,6 @@ use super::alerts::{Alert, Endpoint, Facts};
 use super::exceptions::{self, Applied};
 use super::finding_devices::Role;
 use super::findings::{Finding, Severity};
-use super::intrusions::READ_MAX;
 use crate::correlate::catalogue::{self, Tactic};
 use crate::state::actor::{Call, Handler, Scope, Scoped};
 use crate::state::receipt::Receipt;
@@ -51,17 +50,26 @@ pub struct Expectation {
 
 record!(Expectation { tenant, site, rule, source, target, number, by, reason, at } trailing { severity });
 
+type Key = (TenantId, SiteId, Vec<String>);
+
+/// Sorts after the name of every rule.
+const LAST_RULE: &str = "~";
+
+fn key((tenant, site): (&TenantId, &SiteId), parts: &[&str]) -> Key {
+    (tenant.clone(), site.clone(), parts.iter().map(|part| (*part).to_owned()).collect())
+}
+
+/// A row for one rule starts with that rule, as released. Rows for all rules lie together, by source and target.
 impl Entity for Expectation {
-    type Key = (TenantId, SiteId, Vec<String>);
+    type Key = Key;
     const KIND: u8 = 147;
 
     fn key(&self) -> Self::Key {
-        let [rule, source, target] = [&self.rule, &self.source, &self.target].map(String::clone);
-        let parts = match self.severity {
-            Some(_) => vec![String::new(), source, target, rule],
-            None => vec![rule, source, target],
-        };
-        (self.tenant.clone(), self.site.clone(), parts)
+        let place = (&self.tenant, &self.site);
+        match self.severity {
+            Some(_) => key(place, &["", &self.source, &self.target, &self.rule]),
+            None => key(place, &[&self.rule, &self.source, &self.target]),
+        }
     }
 }
 
@@ -162,7 +170,7 @@ impl State {
                 severity: covers_other_rules.then_some(finding.severity),
             });
         }
-        let others = self.findings(call.actor.tenant, None).rev().take(READ_MAX);
+        let others = self.findings(call.actor.tenant, None).rev();
         let others = others.filter(|one| covers_other_rules && self.is_answered(one, site));
         let answered = Vec::from_iter(others.filter(|one| one.id != *id).cloned());
         for finding in answered.into_iter().chain([finding]) {
@@ -202,7 +210,8 @@ impl State {
         let Some(context) = is_asked.then(|| self.context_of(finding)).flatten() else {
             return false;
         };
-        let (place, source) = ((&finding.cause.tenant, site), context.facts.source);
+        let place = (&finding.cause.tenant, site);
+        let source = context.facts.source;
         let targets = self.targets_of(finding, &context.facts);
         let act = (finding.rule.as_str(), finding.severity);
         !targets.is_empty()
@@ -238,24 +247,27 @@ impl State {
             .flat_map(|id| self.merged_ids(tenant, id));
         let pool = source.and_then(|end| self.vpn_pool(tenant, site, end.ip?));
         let own = [source.and_then(name).unwrap_or_default()];
-        let row = members.map(|id| id.to_string()).chain(own).chain(pool).find_map(|source| {
-            let key = |first: &str| {
-                let parts = [first, &source, target].map(str::to_owned);
-                (tenant.clone(), site.clone(), parts.to_vec())
-            };
-            let general = self.tables.expectations.range((Included(key("")), Unbounded));
-            let mut general = general.take_while(|row| {
-                (&row.tenant, &row.site, &row.source, &*row.target)
-                    == (tenant, site, &source, target)
-                    && row.severity.is_some()
-            });
-            let general = general.find(|row| {
-                severity < Severity::High
-                    || row.rule == rule && row.severity >= Some(Severity::High)
-            });
-            general.or_else(|| self.tables.expectations.get(&key(rule)))
+        let mut sources = members.map(|id| id.to_string()).chain(own).chain(pool);
+        let row = sources.find_map(|source| {
+            let mut answers = self.answers_for_all_rules((tenant, site), &source, target);
+            let is_own_page =
+                |row: &Expectation| row.rule == rule && row.severity >= Some(Severity::High);
+            let answer = answers.find(|row| severity < Severity::High || is_own_page(row));
+            answer.or_else(|| {
+                self.tables.expectations.get(&key((tenant, site), &[rule, &source, target]))
+            })
         });
         row.map(|row| exceptions::expected_id(row.number))
+    }
+
+    fn answers_for_all_rules(
+        &self,
+        place: (&TenantId, &SiteId),
+        source: &str,
+        target: &str,
+    ) -> impl Iterator<Item = &Expectation> + use<'_> {
+        let [first, last] = ["", LAST_RULE].map(|rule| key(place, &["", source, target, rule]));
+        self.tables.expectations.range((Included(first), Included(last)))
     }
 
     /// Whether all that a sensor's signal reports is expected. If so, that is counted. The behaviour rules check their own alerts.

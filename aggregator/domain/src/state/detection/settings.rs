@@ -268,23 +268,24 @@ impl State {
         site: Option<&SiteId>,
         prefix: IpNet,
     ) -> BTreeSet<SiteId> {
-        /// Enough for a /24.
-        const HOSTS_TRIED: usize = 256;
         let home = |site: &SiteId| {
             self.far_home(Realm { tenant, site }, prefix.addr()).unwrap_or_else(|| site.clone())
         };
         let all = self.sites(tenant).map(|one| &one.id);
-        let active = Vec::from_iter(all.filter(|id| !self.is_site_retired(tenant, id)));
-        let uses = |site: &&SiteId| {
-            let mut hosts = prefix.hosts().take(HOSTS_TRIED);
-            active.len() == 1
-                || self.network_of(tenant, site, prefix.addr()).is_some()
-                || hosts.any(|ip| self.holder_of(tenant, site, ip, self.core.at).is_some())
+        let sites = match site {
+            Some(site) => vec![site],
+            None => all.filter(|id| !self.is_site_retired(tenant, id)).collect(),
         };
-        match site {
-            Some(site) => BTreeSet::from([home(site)]),
-            None => active.iter().copied().filter(uses).map(home).collect(),
-        }
+        let users =
+            sites.iter().filter(|site| sites.len() == 1 || self.uses_prefix(tenant, site, prefix));
+        users.map(|site| home(site)).collect()
+    }
+
+    /// Whether a site has a network at a prefix, or a host among its first 256 addresses.
+    fn uses_prefix(&self, tenant: &TenantId, site: &SiteId, prefix: IpNet) -> bool {
+        let is_held = |ip| self.holder_of(tenant, site, ip, self.core.at).is_some();
+        self.network_of(tenant, site, prefix.addr()).is_some()
+            || prefix.hosts().take(256).any(is_held)
     }
 }
 

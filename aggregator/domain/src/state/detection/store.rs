@@ -53,9 +53,14 @@ impl State {
         let pending = self.finding_by_cause(cause).filter(|known| known.status.is_pending());
         let Some(mut finding) = pending.cloned() else { return };
         finding.status = Status::Resolved;
+        finding.detail.insert("closed".to_owned(), why.to_owned());
+        self.revise(finding);
+    }
+
+    /// Stores a changed finding under its next revision.
+    pub(super) fn revise(&mut self, mut finding: Finding) {
         finding.revision = finding.revision.saturating_add(1);
         finding.changed_at = self.core.at;
-        finding.detail.insert("closed".to_owned(), why.to_owned());
         self.store_finding(finding);
     }
 }

@@ -140,7 +140,7 @@ impl State {
 
     /// Whether a device's latest IPv4 or IPv6 address is in one of the prefixes.
     fn is_within(&self, tenant: &TenantId, id: DeviceId, prefixes: &[IpNet]) -> bool {
-        let Some(device) = self.device(tenant, id).and_then(|row| self.shown(row)) else {
+        let Some(device) = self.shown_device(tenant, id) else {
             return false;
         };
         let latest = |is_ipv4| {

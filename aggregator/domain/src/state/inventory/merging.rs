@@ -132,6 +132,11 @@ impl State {
         Some(Cow::Owned(device.with_parts(parts)))
     }
 
+    /// [`Self::shown`] by ID.
+    pub fn shown_device(&self, tenant: &TenantId, id: DeviceId) -> Option<Cow<'_, Device>> {
+        self.shown(self.device(tenant, id)?)
+    }
+
     /// So many of a tenant's devices after one, as they are shown, to look at without the state; and the last one that
     /// was looked at, where there may be more.
     #[must_use]

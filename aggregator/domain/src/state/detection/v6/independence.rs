@@ -1,4 +1,4 @@
-//! Whether related findings are enough evidence for an incident. Since apply version 4.
+//! Whether related findings are enough evidence for an incident, from apply version 4 on.
 //!
 //! Two findings are independent if they show different tactics on different connections.
 
@@ -8,8 +8,8 @@ use std::time::Duration;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
 
-use super::findings::Severity;
 use crate::correlate::catalogue::Tactic;
+use crate::state::detection::findings::Severity;
 
 /// Independent findings above low that make an incident.
 const STRONG_MIN: usize = 2;
