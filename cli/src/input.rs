@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use serde_json::Value;
-use wardmesh_analysis::files::{self, FILE_BYTES_MAX, FileError, STREAM_BYTES_MAX};
+use wardmesh_files::{FILE_BYTES_MAX, FileError, STREAM_BYTES_MAX};
 
 use crate::failure::Failure;
 
@@ -55,12 +55,12 @@ pub(crate) fn bounded(stream: impl Read, size: u64) -> io::Result<Option<Vec<u8>
 
 /// The decoded text of a file.
 pub(crate) fn text(path: &Path) -> Result<String, Failure> {
-    Ok(files::text(&read(path)?).map_err(|cause| invalid(path, cause))?.into_owned())
+    Ok(wardmesh_files::text(&read(path)?).map_err(|cause| invalid(path, cause))?.into_owned())
 }
 
 /// The content of a JSON file.
 pub(crate) fn json(path: &Path) -> Result<Value, Failure> {
-    files::json(&read(path)?).map_err(|cause| invalid(path, cause))
+    wardmesh_files::json(&read(path)?).map_err(|cause| invalid(path, cause))
 }
 
 fn invalid(path: &Path, cause: impl Display) -> Failure {

@@ -32,7 +32,6 @@
 //! assert_eq!(open(&bytes, count).unwrap().event(0), Some(event));
 //! ```
 
-pub mod advisory;
 pub mod atomic_file;
 pub mod calls;
 pub mod clock;
@@ -42,7 +41,6 @@ pub mod domain_name;
 pub mod encryption;
 pub mod event;
 pub mod fault;
-pub mod fingerprint;
 pub mod golden;
 pub mod guests;
 pub mod id;
@@ -50,7 +48,6 @@ pub mod indicator;
 pub mod link;
 pub mod map;
 pub mod memory_limit;
-pub mod mud;
 pub mod name_service;
 pub mod net;
 pub mod no_proxy;

@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use wardmesh_analysis::{advisories, feeds};
 use wardmesh_cli::advisories::files::documents;
-use wardmesh_common::advisory::Document;
+use wardmesh_domain::advisory::Document;
+use wardmesh_vulnerabilities::{advisories, feeds};
 
 use crate::inspected::{committed, shared};
 

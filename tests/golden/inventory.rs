@@ -4,14 +4,14 @@
 use std::fmt::Write as _;
 use std::fs;
 
-use wardmesh_analysis::advisories;
-use wardmesh_analysis::exposures::{Catalogue, Matcher};
 use wardmesh_cli::advisories::files::documents;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::net::MacAddress;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_vulnerabilities::advisories;
+use wardmesh_vulnerabilities::exposures::{Catalogue, Matcher};
 
 use crate::agreed::{Agreed, captures};
 use crate::inspected::{committed, shared, shared_captures};

@@ -5,7 +5,7 @@
 
 use std::fs;
 
-use wardmesh_common::fingerprint::{File, Pack};
+use wardmesh_domain::fingerprint::{File, Pack};
 
 use crate::inspected::{say, shared};
 

@@ -15,12 +15,21 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("utoipa_swagger_ui_vendored", &["aggregator/api/build.rs"]),
     ("pcap_parser", &["sensor/src/capture"]),
     ("etherparse", &["sensor/src/decode"]),
-    ("quick_xml", &["sensor/src/dissect/reader", "aggregator/analysis/src/files/elements"]),
+    ("quick_xml", &["sensor/src/dissect/reader", "aggregator/files/src/elements"]),
     ("oui_data", &["aggregator/domain/build.rs", "aggregator/domain/src/state/inventory/oui"]),
     ("libc", &["sensor/src/capture/live", "sensor/src/confine"]),
-    ("aho_corasick", &["common/src/fingerprint", "aggregator/domain/src/classify/pattern"]),
-    ("regex_automata", &["common/src/fingerprint", "aggregator/domain/src/classify/pattern"]),
-    ("regex_syntax", &["common/src/fingerprint", "aggregator/domain/src/classify/pattern"]),
+    (
+        "aho_corasick",
+        &["aggregator/domain/src/fingerprint", "aggregator/inventory/src/classify/pattern"],
+    ),
+    (
+        "regex_automata",
+        &["aggregator/domain/src/fingerprint", "aggregator/inventory/src/classify/pattern"],
+    ),
+    (
+        "regex_syntax",
+        &["aggregator/domain/src/fingerprint", "aggregator/inventory/src/classify/pattern"],
+    ),
     ("jsonwebtoken", &["aggregator/query/src/access"]),
     ("argon2", &["aggregator/query/src/access"]),
     ("totp_rs", &["aggregator/query/src/access"]),
@@ -76,7 +85,7 @@ pub(crate) fn unseen_faults(source: &Source) -> Vec<String> {
 /// The code that needs the observations that are set aside: to weigh them, to show them, or to detect an impostor.
 const RAW_EVIDENCE: &[&str] = &[
     "aggregator/domain/src/",
-    "aggregator/analysis/src/behaviours/impersonation.rs",
+    "aggregator/detection/src/behaviours/impersonation.rs",
     "aggregator/api/src/routes/devices/view.rs",
 ];
 
@@ -115,8 +124,8 @@ fn a_route_past_the_view_is_a_fault() {
 fn raw_evidence_elsewhere_is_a_fault() {
     let faults =
         |path| raw_evidence_faults(&Source::of(path, "device\n    .evidence.iter()")).len();
-    assert_eq!(faults("aggregator/analysis/src/work.rs"), 1);
-    assert_eq!(faults("aggregator/domain/src/profiling/input.rs"), 0);
+    assert_eq!(faults("aggregator/query/src/work/progress.rs"), 1);
+    assert_eq!(faults("aggregator/inventory/src/profiling/input.rs"), 0);
 }
 
 #[test]

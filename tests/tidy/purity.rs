@@ -4,9 +4,9 @@ use crate::source::{Source, places};
 
 /// Modules without I/O, clocks, threads and randomness. A test may do as it likes.
 const PURE: &[&str] = &[
-    "common/src/advisory",
+    "aggregator/domain/src/advisory",
     "common/src/event",
-    "common/src/fingerprint",
+    "aggregator/domain/src/fingerprint",
     "common/src/id",
     "common/src/map",
     "common/src/net",

@@ -96,7 +96,7 @@ mod tests {
         for script in SCRIPTS {
             let Exercise { name, steps, guides, .. } = toml::from_str(script).unwrap();
             assert!(
-                guides.iter().all(|rule| wardmesh_analysis::guides::of(rule).is_some()),
+                guides.iter().all(|rule| wardmesh_detection::guides::of(rule).is_some()),
                 "{name}"
             );
             assert!(steps[0].phase == "Triage" && !steps[0].evidence.is_empty(), "{name}");

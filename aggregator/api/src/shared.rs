@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use axum::Router;
 use futures::future::BoxFuture;
-use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::resources::connectors::Connector;
+use wardmesh_vulnerabilities::exposures::Catalogue;
 
 use crate::Api;
 use crate::access::principal::Principal;

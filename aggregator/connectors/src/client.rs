@@ -6,10 +6,10 @@ use data_encoding::BASE64;
 use serde_json::Value;
 use ureq::http::{HeaderMap, Response};
 use url::Url;
-use wardmesh_analysis::files::{self, FILE_BYTES_MAX};
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::resources::connectors::{Connector, Settings, Source};
+use wardmesh_files::FILE_BYTES_MAX;
 
 use crate::outbound::{describe, retry_after, take_login};
 use crate::sinks::Environment;
@@ -227,8 +227,11 @@ impl Client {
         let pause_max = if self.is_patient { WAIT_MAX } else { Duration::ZERO };
         let (head, bytes) =
             self.patiently(method, url, body, pause_max).map_err(Fault::Unanswered)?.into_parts();
-        let value =
-            if bytes.trim_ascii().is_empty() { Ok(Value::Null) } else { files::json(&bytes) };
+        let value = if bytes.trim_ascii().is_empty() {
+            Ok(Value::Null)
+        } else {
+            wardmesh_files::json(&bytes)
+        };
         Err(match (head.status.as_u16(), value) {
             (401, _) => Fault::Refused(refusal(401)),
             (429, _) => {

@@ -21,9 +21,10 @@ use wardmesh_domain::state::inventory::profile::Category;
 pub(crate) use self::account::NO_DEPENDENTS;
 pub use self::account::{Account, Advice, DEPENDENTS, SOURCE_DEPENDENTS};
 pub use self::timeline::Step;
+use wardmesh_inventory::host_kinds::class_noun;
+use wardmesh_inventory::summary::primary_ip;
+
 use crate::guides;
-use crate::host_kinds::class_noun;
-use crate::summary::primary_ip;
 
 mod account;
 mod timeline;

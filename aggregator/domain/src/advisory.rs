@@ -12,7 +12,7 @@ mod tests;
 mod version;
 mod words;
 
-pub use document::{DOCUMENT_BYTES_MAX, Document};
+pub use document::Document;
 pub use exploited::KnownExploited;
 pub use likelihood::{Scored, cve};
 pub use makers::Maker;

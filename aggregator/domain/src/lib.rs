@@ -62,13 +62,12 @@
 //! assert_eq!(state.pending_finding_count(), 1);
 //! ```
 
-pub mod classify;
+pub mod advisory;
 pub mod command_log;
 pub mod correlate;
 pub mod documents;
-pub mod look_alikes;
+pub mod fingerprint;
+pub mod mud;
 pub mod packs;
-pub mod profiling;
 pub mod revocations;
 pub mod state;
-pub mod uses;

@@ -2,7 +2,7 @@
 //!
 //! Ports are server ports, as sensors report them, and the peer is only internal or external.
 
-use crate::net::Transport;
+use wardmesh_common::net::Transport;
 
 /// A rule that allows the services which match all of its fields. `None` matches any value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -8,7 +8,8 @@ use std::sync::LazyLock;
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use wardmesh_common::fingerprint::{self, File};
+
+use crate::fingerprint::{self, File};
 
 /// What attributes say of a device.
 #[derive(Debug, Default, Deserialize)]

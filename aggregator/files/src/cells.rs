@@ -4,16 +4,16 @@ use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 
 /// The letters and digits of a text, in lower case.
-pub(crate) fn plain(text: &str) -> String {
+pub fn plain(text: &str) -> String {
     text.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
 /// Whether a cell is empty or a placeholder such as `-` or `n/a`.
-pub(crate) fn is_blank(cell: &str) -> bool {
+pub fn is_blank(cell: &str) -> bool {
     matches!(plain(cell).as_str(), "" | "na" | "nan" | "none" | "null")
 }
 
-pub(crate) fn boolean(cell: &str) -> Option<bool> {
+pub fn boolean(cell: &str) -> Option<bool> {
     match cell.to_lowercase().as_str() {
         "yes" | "true" | "y" | "1" | "1.0" | "x" | "t" | "ja" | "wahr" | "oui" | "vrai" => {
             Some(true)
@@ -26,7 +26,7 @@ pub(crate) fn boolean(cell: &str) -> Option<bool> {
 }
 
 /// Twelve hexadecimal digits in groups of any size, or six bytes without leading zeros.
-pub(crate) fn mac(cell: &str) -> Option<MacAddress> {
+pub fn mac(cell: &str) -> Option<MacAddress> {
     let groups = cell.strip_prefix("0x").unwrap_or(cell).split([':', '-', '.', ' ']);
     let groups: Vec<_> = groups.filter(|group| !group.is_empty()).collect();
     let width = if groups.len() == 6 { 2 } else { 0 };
@@ -44,7 +44,7 @@ pub(super) fn month(text: &str) -> Option<u32> {
 }
 
 /// The days that a date in lower case may mean.
-pub(crate) fn days(text: &str) -> Vec<Timestamp> {
+pub fn days(text: &str) -> Vec<Timestamp> {
     let named = month(text);
     let numbers: Vec<u32> = text
         .split(|sign: char| !sign.is_ascii_digit())
@@ -68,6 +68,7 @@ pub(crate) fn days(text: &str) -> Vec<Timestamp> {
 }
 
 /// The start of a time's day in UTC.
-pub(crate) fn day_of(time: Timestamp) -> Timestamp {
-    wardmesh_store::rollups::floor(time, wardmesh_store::rollups::DAY)
+pub fn day_of(time: Timestamp) -> Timestamp {
+    const DAY_NANOS: u64 = 86_400_000_000_000;
+    Timestamp::from_nanos(time.as_nanos() / DAY_NANOS * DAY_NANOS)
 }

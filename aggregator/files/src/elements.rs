@@ -7,8 +7,8 @@ use quick_xml::escape::resolve_xml_entity;
 use quick_xml::events::{BytesRef, BytesStart, Event};
 use quick_xml::{Reader, XmlVersion};
 
-use super::xml::{DEPTH_MAX, ELEMENT_ATTRIBUTES_MAX};
-use super::{FILE_BYTES_MAX, Stream};
+use crate::xml::{DEPTH_MAX, ELEMENT_ATTRIBUTES_MAX};
+use crate::{FILE_BYTES_MAX, Stream};
 
 /// Elements and attributes within one element that is held.
 const NODES_MAX: usize = 1_000_000;
@@ -17,7 +17,7 @@ const NAME_BYTES_MAX: usize = 1_000;
 
 /// An element. Names have no namespace prefix.
 #[derive(Debug, Default)]
-pub(crate) struct Element {
+pub struct Element {
     name: String,
     attributes: Vec<(String, String)>,
     /// The text before its first child.
@@ -27,27 +27,27 @@ pub(crate) struct Element {
 
 impl Element {
     /// Empty if it has no such attribute.
-    pub(crate) fn attribute(&self, name: &str) -> &str {
+    pub fn attribute(&self, name: &str) -> &str {
         self.attributes.iter().find(|(own, _)| own == name).map_or("", |(_, value)| value.trim())
     }
 
-    pub(crate) fn own_text(&self) -> &str {
+    pub fn own_text(&self) -> &str {
         self.text.trim()
     }
 
-    pub(crate) fn children<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Self> {
+    pub fn children<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Self> {
         self.children.iter().filter(move |one| one.name == name)
     }
 
     /// The elements at a path such as `HOST_LIST/HOST`.
-    pub(crate) fn all<'a>(&'a self, path: &'a str) -> Vec<&'a Self> {
+    pub fn all<'a>(&'a self, path: &'a str) -> Vec<&'a Self> {
         path.split('/').fold(vec![self], |level, name| {
             level.into_iter().flat_map(|one| one.children(name)).collect()
         })
     }
 
     /// The text of the first element at a path; empty if there is none.
-    pub(crate) fn text<'a>(&'a self, path: &'a str) -> &'a str {
+    pub fn text<'a>(&'a self, path: &'a str) -> &'a str {
         let found = path.split('/').try_fold(self, |one, name| one.children(name).next());
         found.map_or("", Self::own_text)
     }
@@ -62,7 +62,7 @@ enum Step {
 }
 
 /// Entities are never expanded, and a document type that declares any is refused.
-pub(crate) struct Elements<'a> {
+pub struct Elements<'a> {
     reader: Reader<Take<Stream<'a>>>,
     buffer: Vec<u8>,
     /// The names of the open elements, each after a slash.
@@ -109,7 +109,7 @@ fn resolved(reference: &BytesRef<'_>) -> Option<char> {
 }
 
 impl<'a> Elements<'a> {
-    pub(crate) fn new(stream: Stream<'a>) -> Self {
+    pub fn new(stream: Stream<'a>) -> Self {
         let mut reader = Reader::from_reader(stream.take(0));
         reader.config_mut().expand_empty_elements = true;
         Self {
@@ -122,12 +122,12 @@ impl<'a> Elements<'a> {
     }
 
     /// The place of the latest element, such as `/SCAN/HEADER/KEY`.
-    pub(crate) fn path(&self) -> &str {
+    pub fn path(&self) -> &str {
         &self.path
     }
 
     /// The next element, with only its attributes. `None` at the end of a well-formed file.
-    pub(crate) fn next(&mut self) -> Result<Option<Element>, String> {
+    pub fn next(&mut self) -> Result<Option<Element>, String> {
         loop {
             self.reader.get_mut().set_limit(FILE_BYTES_MAX as u64);
             match self.step(None)? {
@@ -139,7 +139,7 @@ impl<'a> Elements<'a> {
     }
 
     /// Adds the content of the element that [`Self::next`] has just returned.
-    pub(crate) fn whole(&mut self, mut element: Element) -> Result<Element, String> {
+    pub fn whole(&mut self, mut element: Element) -> Result<Element, String> {
         let mut ancestors = Vec::new();
         let mut nodes = 0;
         while nodes <= NODES_MAX {

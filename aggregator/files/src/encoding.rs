@@ -7,7 +7,7 @@ use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
 use flate2::read::MultiGzDecoder;
 
-use super::{FILE_BYTES_MAX, FileError, Packing, line_at};
+use crate::{FILE_BYTES_MAX, FileError, Packing, line_at};
 
 /// The bytes that name the encoding, from the first that is not ASCII: the longest UTF-8 character.
 pub(super) const SAMPLE_BYTES: usize = 4;

@@ -5,14 +5,14 @@ use std::collections::HashSet;
 
 use wardmesh_common::wording::COLUMN_ADVICE;
 
-use super::rows::rows;
-use super::{Faults, plain};
+use crate::rows::rows;
+use crate::{Faults, plain};
 
 /// Rows that are searched for the header.
 const TITLE_ROWS_MAX: usize = 50;
 
 /// The name of a field, then its other usual headings in [`plain`] form, the best first.
-pub(crate) type Headings<'a> = &'a [&'a str];
+pub type Headings<'a> = &'a [&'a str];
 
 /// The user's instructions for reading a table.
 #[derive(Clone, Debug, Default)]

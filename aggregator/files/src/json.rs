@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use serde::de::DeserializeOwned;
 
-use super::{FileError, line_at, text};
+use crate::{FileError, line_at, text};
 
 /// The deepest nesting that `serde_json` parses.
 const DEPTH_MAX: usize = 127;

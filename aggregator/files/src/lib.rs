@@ -22,29 +22,29 @@ mod tests;
 mod workbook;
 mod xml;
 
-pub(crate) use cells::{boolean, day_of, days, is_blank, mac, plain};
-pub(crate) use elements::{Element, Elements};
+pub use cells::{boolean, day_of, days, is_blank, mac, plain};
+pub use elements::{Element, Elements};
 pub use encoding::text;
 pub use header::Choices;
-pub(crate) use header::Headings;
+pub use header::Headings;
 pub use json::{json, json_text};
-pub(crate) use notation::Notation;
+pub use notation::Notation;
 pub use packing::may_expand;
-pub(crate) use packing::{HEAD_BYTES, Packing};
-pub(crate) use rows::Row;
+pub use packing::{HEAD_BYTES, Packing};
+pub use rows::Row;
 pub use sheet::Layout;
-pub(crate) use sheet::{Faults, Sheet};
-pub(crate) use stream::{Content, Stream, with_content};
-pub(crate) use xml::xml;
+pub use sheet::{Faults, Sheet};
+pub use stream::{Content, Stream, with_content};
+pub use xml::xml;
 
 /// Bytes of a file, before and after decompression.
-pub const FILE_BYTES_MAX: usize = wardmesh_common::advisory::DOCUMENT_BYTES_MAX;
+pub const FILE_BYTES_MAX: usize = 50 << 20;
 
 /// Bytes of a file that is read as a stream, before and after decompression.
 pub const STREAM_BYTES_MAX: u64 = 2 << 30;
 
 /// The lines of a text, which may end in LF, CR LF, CR, or the CR CR LF of a terminal's log.
-pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
+pub fn lines(text: &str) -> impl Iterator<Item = &str> {
     text.lines().flat_map(|line| line.trim_end_matches('\r').split('\r'))
 }
 
@@ -60,7 +60,7 @@ pub enum FileError {
 }
 
 impl FileError {
-    pub(crate) fn invalid(reason: impl Into<String>) -> Self {
+    pub fn invalid(reason: impl Into<String>) -> Self {
         Self::Invalid(reason.into())
     }
 }

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
 
-use super::cells::{day_of, days, month};
+use crate::cells::{day_of, days, month};
 
 /// What a column shows of its locale. `None` where its cells do not say, or disagree.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Notation {
-    pub(crate) is_month_first: Option<bool>,
+pub struct Notation {
+    pub is_month_first: Option<bool>,
     has_decimal_comma: Option<bool>,
     /// The minutes east of UTC of the times that name no zone.
     offset: i64,
@@ -136,7 +136,7 @@ fn split_clock(text: &str) -> Option<Parts> {
 }
 
 impl Notation {
-    pub(crate) fn of<T: AsRef<str>>(cells: impl Iterator<Item = T>) -> Self {
+    pub fn of<T: AsRef<str>>(cells: impl Iterator<Item = T>) -> Self {
         let (mut orders, mut marks) = ([false; 2], [false; 2]);
         for cell in cells {
             month_first(cell.as_ref()).into_iter().for_each(|is| orders[usize::from(is)] = true);
@@ -146,7 +146,7 @@ impl Notation {
     }
 
     /// Takes the zone of the first cell that names one.
-    pub(crate) fn take_zone<'a>(&mut self, mut cells: impl Iterator<Item = &'a str>) {
+    pub fn take_zone<'a>(&mut self, mut cells: impl Iterator<Item = &'a str>) {
         let named = cells.find_map(|cell| {
             let parts = split_clock(cell).filter(|parts| !days(&parts.date).is_empty())?;
             zone(&parts.after_clock).ok()?
@@ -155,7 +155,7 @@ impl Notation {
     }
 
     /// The day that a cell names, without regard to its time.
-    pub(crate) fn day(self, cell: &str) -> Result<Timestamp, &'static str> {
+    pub fn day(self, cell: &str) -> Result<Timestamp, &'static str> {
         if let Some(time) = serial_time(cell) {
             return Ok(day_of(time));
         }
@@ -169,7 +169,7 @@ impl Notation {
     }
 
     /// The time that a cell names. One without a zone has that of its file, or else UTC.
-    pub(crate) fn time(self, cell: &str) -> Result<Timestamp, &'static str> {
+    pub fn time(self, cell: &str) -> Result<Timestamp, &'static str> {
         if let Ok(time) = cell.parse() {
             return Ok(time);
         }
@@ -180,7 +180,7 @@ impl Notation {
     }
 
     /// A number with a decimal point; `None` if the cell is no number, or may be either of two.
-    pub(crate) fn number(self, cell: &str) -> Option<String> {
+    pub fn number(self, cell: &str) -> Option<String> {
         match [false, true].map(|comma| plain_number(cell, comma)) {
             [Some(one), Some(other)] if one != other => {
                 self.has_decimal_comma.map(|is_comma| if is_comma { other } else { one })
@@ -197,7 +197,7 @@ mod tests {
     /// The first cell of a column as a date and as a number.
     fn first(column: &[&str]) -> (Option<String>, Option<String>) {
         let notation = Notation::of(column.iter());
-        let day = notation.day(column[0]).ok().map(crate::feeds::freshness::iso_date);
+        let day = notation.day(column[0]).ok().map(|day| format!("{:.10}", day.to_string()));
         (day, notation.number(column[0]))
     }
 

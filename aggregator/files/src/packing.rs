@@ -4,16 +4,16 @@ use std::io::{Cursor, Read};
 
 use zip::ZipArchive;
 
-use super::{FILE_BYTES_MAX, FileError};
+use crate::{FILE_BYTES_MAX, FileError};
 
 /// Entries of an archive of one file, with its folders and the metadata that macOS adds.
 const ENTRIES_MAX: usize = 64;
 
 /// The start of a file that shows its packing. A tar header takes 512 bytes.
-pub(crate) const HEAD_BYTES: u64 = 512;
+pub const HEAD_BYTES: u64 = 512;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Packing {
+pub enum Packing {
     Gzip,
     /// Includes Excel workbooks.
     Zip,
@@ -22,7 +22,7 @@ pub(crate) enum Packing {
 }
 
 impl Packing {
-    pub(crate) fn of(head: &[u8]) -> Option<Self> {
+    pub fn of(head: &[u8]) -> Option<Self> {
         match head {
             [0x1f, 0x8b, ..] => Some(Self::Gzip),
             [b'P', b'K', 3, 4, ..] => Some(Self::Zip),

@@ -4,7 +4,7 @@ use std::io::Read;
 
 use csv::StringRecord;
 
-use super::Faults;
+use crate::Faults;
 
 /// Bytes of a row and the empty lines before it. The parser keeps eight bytes for each separator.
 const ROW_BYTES_MAX: u64 = 2 << 20;
@@ -12,8 +12,8 @@ const ROW_BYTES_MAX: u64 = 2 << 20;
 /// The width of an Excel worksheet.
 const COLUMNS_MAX: usize = 16_384;
 
-pub(crate) struct Row {
-    pub(crate) line: usize,
+pub struct Row {
+    pub line: usize,
     /// Its position in the text, in bytes.
     pub(super) start: usize,
     record: StringRecord,
@@ -21,7 +21,7 @@ pub(crate) struct Row {
 
 impl Row {
     /// The cell of a column; `None` if the table has no such column.
-    pub(crate) fn cell(&self, column: Option<usize>) -> Option<&str> {
+    pub fn cell(&self, column: Option<usize>) -> Option<&str> {
         Some(self.record.get(column?).map_or("", unwrapped))
     }
 

@@ -4,13 +4,12 @@ use std::fmt;
 
 use wardmesh_common::wording::{COLUMN_ADVICE, SHEET_ADVICE, SKIP_ADVICE};
 
-use super::Notation;
-use super::encoding::decode;
-use super::header::Header;
-use super::packing::sole_member;
-use super::rows::{rows_after, terminate, unified};
-use super::workbook::{is_workbook, worksheets};
-use super::{Choices, FileError, Headings, Row, plain};
+use crate::encoding::decode;
+use crate::header::Header;
+use crate::packing::sole_member;
+use crate::rows::{rows_after, terminate, unified};
+use crate::workbook::{is_workbook, worksheets};
+use crate::{Choices, FileError, Headings, Notation, Row, plain};
 
 mod pieces;
 
@@ -28,14 +27,14 @@ const SAMPLE_ROWS: usize = 1_000;
 
 /// Messages about lines of a file, counted from 1. Line 0 is the whole file.
 #[derive(Debug, Default, thiserror::Error)]
-pub struct Faults(pub(crate) Vec<(usize, String)>);
+pub struct Faults(pub Vec<(usize, String)>);
 
 impl Faults {
-    pub(crate) fn at(line: usize, text: impl Into<String>) -> Self {
+    pub fn at(line: usize, text: impl Into<String>) -> Self {
         Self(vec![(line, text.into())])
     }
 
-    pub(crate) fn of_file(text: impl Into<String>) -> Self {
+    pub fn of_file(text: impl Into<String>) -> Self {
         Self::at(0, text)
     }
 }
@@ -72,7 +71,7 @@ pub struct Layout {
 }
 
 /// Holds only the text. Rows are parsed on each pass.
-pub(crate) struct Sheet {
+pub struct Sheet {
     /// The whole table, or the present piece of a stream.
     text: String,
     /// The lines of the earlier pieces.
@@ -90,12 +89,12 @@ pub(crate) struct Sheet {
 
 impl Sheet {
     /// Reads a table whose header has a column for each field.
-    pub(crate) fn read(bytes: &[u8], fields: &[Headings<'_>]) -> Result<Self, Faults> {
+    pub fn read(bytes: &[u8], fields: &[Headings<'_>]) -> Result<Self, Faults> {
         Self::open(bytes, fields, fields, &Choices::default())
     }
 
     /// Reads a table of `fields` whose header has one name of each `required` list.
-    pub(crate) fn open(
+    pub fn open(
         bytes: &[u8],
         fields: &[Headings<'_>],
         required: &[Headings<'_>],
@@ -105,7 +104,7 @@ impl Sheet {
     }
 
     /// Like [`Self::open`], with the columns that were chosen for other fields of an earlier file. This one must have them too.
-    pub(crate) fn open_remembering(
+    pub fn open_remembering(
         bytes: &[u8],
         fields: &[Headings<'_>],
         required: &[Headings<'_>],
@@ -148,7 +147,7 @@ impl Sheet {
     }
 
     /// The refusal of a file that lacks a column which earlier ones had. Reading on would remove its values.
-    pub(crate) fn lacks(&self, column: &str, field: &str) -> Faults {
+    pub fn lacks(&self, column: &str, field: &str) -> Faults {
         let found = Vec::from_iter(self.header.headings.iter().map(|one| one.text.as_str()));
         Faults::at(
             self.header.line,
@@ -280,7 +279,7 @@ impl Sheet {
     }
 
     /// Fails if there are more than `most` data rows.
-    pub(crate) fn at_most(self, most: usize) -> Result<Self, Faults> {
+    pub fn at_most(self, most: usize) -> Result<Self, Faults> {
         match self.length {
             length if length > most => Err(Faults::of_file(format!(
                 "the file has {length} rows and exceeds the limit of {most}"
@@ -290,12 +289,12 @@ impl Sheet {
     }
 
     /// The lines above the header.
-    pub(crate) fn title(&self) -> impl Iterator<Item = &str> {
-        super::lines(&self.text).take(self.header.line - 1)
+    pub fn title(&self) -> impl Iterator<Item = &str> {
+        crate::lines(&self.text).take(self.header.line - 1)
     }
 
     /// Whether the header has one of `names`.
-    pub(crate) fn has(&self, names: &[&str]) -> bool {
+    pub fn has(&self, names: &[&str]) -> bool {
         self.header
             .headings
             .iter()
@@ -304,16 +303,12 @@ impl Sheet {
     }
 
     /// Takes the column that the user chose for a field, or else the one with the earliest of its headings.
-    pub(crate) fn column(&mut self, names: Headings<'_>) -> Option<usize> {
+    pub fn column(&mut self, names: Headings<'_>) -> Option<usize> {
         self.column_with(names, |cell| !cell.is_empty())
     }
 
     /// Like [`Self::column`], but prefers a column in which some cell `fits`.
-    pub(crate) fn column_with(
-        &mut self,
-        names: Headings<'_>,
-        fits: fn(&str) -> bool,
-    ) -> Option<usize> {
+    pub fn column_with(&mut self, names: Headings<'_>, fits: fn(&str) -> bool) -> Option<usize> {
         let (field, headings) = (*names.first()?, &self.header.headings);
         let is_chosen = self.chosen.contains(&plain(field));
         let is_free =
@@ -335,7 +330,7 @@ impl Sheet {
     }
 
     /// Leaves out, with a remark, each column of a field whose note in brackets may change its meaning.
-    pub(crate) fn skip_qualified(&mut self, names: Headings<'_>, is_harmless: fn(&str) -> bool) {
+    pub fn skip_qualified(&mut self, names: Headings<'_>, is_harmless: fn(&str) -> bool) {
         let Some(field) = names.first().filter(|field| !self.chosen.contains(&plain(field))) else {
             return;
         };
@@ -352,7 +347,7 @@ impl Sheet {
         }
     }
 
-    pub(crate) fn layout(self) -> Layout {
+    pub fn layout(self) -> Layout {
         let mut layout = Layout { remarks: self.remarks, ..Layout::default() };
         for (at, heading) in self.header.headings.into_iter().enumerate() {
             let mut fields = self.taken.iter().filter(|(taken, _)| *taken == at).peekable();
@@ -368,19 +363,19 @@ impl Sheet {
     }
 
     /// The data rows.
-    pub(crate) fn rows(&self) -> impl Iterator<Item = Row> {
+    pub fn rows(&self) -> impl Iterator<Item = Row> {
         rows_after(self.earlier_lines, &self.text, self.header.delimiter)
             .flatten()
             .filter(|row| self.skip_reason(row).is_none())
     }
 
     /// The locale that the cells of a column show.
-    pub(crate) fn notation(&self, column: usize) -> Notation {
+    pub fn notation(&self, column: usize) -> Notation {
         Notation::of(self.rows().filter_map(|row| row.cell(Some(column)).map(str::to_owned)))
     }
 
     /// Fails for a row whose cells may have shifted.
-    pub(crate) fn check_width(&self, row: &Row) -> Result<(), String> {
+    pub fn check_width(&self, row: &Row) -> Result<(), String> {
         match row.cells().skip(self.header.headings.len()).all(str::is_empty) {
             true => Ok(()),
             false => Err("more cells than the header has: quote values that contain the separator"
@@ -389,10 +384,7 @@ impl Sheet {
     }
 
     /// Passes every row to `read` and collects the faults.
-    pub(crate) fn each(
-        &self,
-        mut read: impl FnMut(&Row) -> Result<(), String>,
-    ) -> Result<(), Faults> {
+    pub fn each(&self, mut read: impl FnMut(&Row) -> Result<(), String>) -> Result<(), Faults> {
         let fault =
             |row: Row| Some((row.line, self.check_width(&row).and_then(|()| read(&row)).err()?));
         let faults = Faults(self.rows().filter_map(fault).collect());

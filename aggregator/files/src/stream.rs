@@ -1,24 +1,24 @@
-//! Decodes a file that may be too long to hold, block by block. It accepts what [`text`](super::text) accepts.
+//! Decodes a file that may be too long to hold, block by block. It accepts what [`text`](crate::text) accepts.
 
 use std::io::{self, BufRead, Cursor, Read};
 
 use encoding_rs::{Decoder, Encoding, UTF_8};
 use flate2::read::MultiGzDecoder;
 
-use super::encoding::{Decoded, SAMPLE_BYTES, detect, refuse_second_mark, refuse_workbook};
-use super::packing::archive_of_one;
-use super::{FILE_BYTES_MAX, FileError, HEAD_BYTES, Packing, STREAM_BYTES_MAX, line_at};
+use crate::encoding::{Decoded, SAMPLE_BYTES, detect, refuse_second_mark, refuse_workbook};
+use crate::packing::archive_of_one;
+use crate::{FILE_BYTES_MAX, FileError, HEAD_BYTES, Packing, STREAM_BYTES_MAX, line_at};
 
 const BLOCK_BYTES: usize = 256 << 10;
 
-pub(crate) enum Content<'a> {
+pub enum Content<'a> {
     Text(Stream<'a>),
     /// A zip archive of several files, or of a workbook.
     Workbook(&'a [u8]),
 }
 
 /// Unpacks a file, and passes its content to `read`.
-pub(crate) fn with_content<T>(
+pub fn with_content<T>(
     file: impl Read,
     read: impl FnOnce(Content<'_>) -> T,
 ) -> Result<T, FileError> {
@@ -65,7 +65,7 @@ fn peeked(mut file: impl Read) -> Result<(Option<Packing>, impl Read), FileError
 }
 
 /// The text of a file. No block ends within a CR LF.
-pub(crate) struct Stream<'a> {
+pub struct Stream<'a> {
     source: Box<dyn Read + 'a>,
     /// The failure to report when the source cannot be read.
     failure: &'static str,
@@ -107,7 +107,7 @@ impl<'a> Stream<'a> {
     }
 
     /// The start of the text, until anything is consumed.
-    pub(crate) fn head(&self) -> &str {
+    pub fn head(&self) -> &str {
         &self.block
     }
 
@@ -241,7 +241,7 @@ mod tests {
             let units = format!("\u{feff}{}", String::from_utf8_lossy(&narrow[BLOCK_BYTES / 2..]));
             let wide = Vec::from_iter(units.encode_utf16().flat_map(u16::to_le_bytes));
             for bytes in [narrow, wide] {
-                let whole = crate::files::encoding::decode(&bytes);
+                let whole = crate::encoding::decode(&bytes);
                 let whole = whole.map(|(text, remark)| (text.into_owned(), remark));
                 assert!(streamed(&bytes) == whole, "{ending:?} {shift}");
             }

@@ -4,7 +4,7 @@ use std::io::{Cursor, Write};
 
 use zip::write::{SimpleFileOptions, ZipWriter};
 
-use super::*;
+use crate::*;
 
 const FIELDS: [Headings<'_>; 2] = [&["serial", "serialnumber"], &["name"]];
 

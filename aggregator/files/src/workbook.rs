@@ -9,7 +9,7 @@ use std::iter::repeat_n;
 use calamine::{Data, DataRef, Reader, SheetType, SheetVisible, Xlsx};
 use zip::ZipArchive;
 
-use super::{FILE_BYTES_MAX, FileError, Packing};
+use crate::{FILE_BYTES_MAX, FileError, Packing};
 
 /// Bytes of all parts after decompression: about three million cells.
 const EXPANDED_BYTES_MAX: usize = 128 << 20;

@@ -12,7 +12,7 @@ pub(super) const ELEMENT_ATTRIBUTES_MAX: usize = 64;
 const PREFIXES_MAX: usize = 32;
 
 /// A document type declaration is refused, because its entities could expand without limit.
-pub(crate) fn xml(text: &str, nodes_max: u32) -> Result<Document<'_>, String> {
+pub fn xml(text: &str, nodes_max: u32) -> Result<Document<'_>, String> {
     if let Some((limit, unit)) = exceeded_limit(text) {
         return Err(format!("the XML exceeds the limit of {limit} {unit}"));
     }

@@ -2,10 +2,9 @@
 
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::inventory::annotations::{CustomField, TAGS_MAX};
+use wardmesh_files::{Notation, boolean};
 
-use crate::feeds::freshness::iso_date;
-use crate::files::Notation;
-use crate::files::boolean;
+use crate::local_time::iso_date;
 
 pub const KINDS: [&str; 5] = ["text", "number", "date", "boolean", "choice"];
 
@@ -44,7 +43,7 @@ pub fn field_name(text: &str) -> Result<String, String> {
 }
 
 /// A cell of a table as it is stored. Its column shows how dates and numbers are written.
-pub(crate) fn cell(
+pub fn cell(
     field: &CustomField,
     text: &str,
     notation: Notation,

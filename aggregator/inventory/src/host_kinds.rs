@@ -7,23 +7,23 @@ use wardmesh_domain::state::inventory::profile::Category;
 
 use crate::summary::built_in;
 
-pub(crate) fn is_a(device: &Device, class: &str) -> bool {
+pub fn is_a(device: &Device, class: &str) -> bool {
     device.value(Field::Class).is_some_and(|own| built_in().is_a(own, class))
 }
 
 /// A host with a medical class, or nurse call. The caller decides whether a provisional class counts.
-pub(crate) fn is_care_host(device: &Device) -> bool {
+pub fn is_care_host(device: &Device) -> bool {
     device.category() == Some(Category::Medical) || is_a(device, "nurse-call")
 }
 
 /// A care host that is no general-purpose computer.
-pub(crate) fn is_care_device(device: &Device) -> bool {
+pub fn is_care_device(device: &Device) -> bool {
     let is_fixed = device.answers().is_some_and(|answers| answers.traits.fixed_function);
     is_care_host(device) && (is_fixed || is_a(device, "nurse-call"))
 }
 
 /// A person's computer or phone, or a printer.
-pub(crate) fn is_office_host(device: &Device) -> bool {
+pub fn is_office_host(device: &Device) -> bool {
     device.category() == Some(Category::Personal)
         || ["workstation", "printer", "ip-phone", "clinical-handset"]
             .iter()
@@ -31,19 +31,19 @@ pub(crate) fn is_office_host(device: &Device) -> bool {
 }
 
 /// A web proxy, or any other host outside care that has opened a tunnel for a client.
-pub(crate) fn is_proxy(device: &Device) -> bool {
+pub fn is_proxy(device: &Device) -> bool {
     is_a(device, "web-proxy")
         || !is_care_host(device) && device.believed_facts().any(|fact| fact.key() == "http.role")
 }
 
-pub(crate) fn is_dhcp_client(device: &Device) -> bool {
+pub fn is_dhcp_client(device: &Device) -> bool {
     !device.router
         && (device.believed_facts().any(|fact| fact.key() == "dhcp.parameter_list")
             || device.services.iter().any(|one| !one.serves && one.port == Some(67)))
 }
 
 /// A host's kind in a ward's words. Its plural ends in s.
-pub(crate) fn noun(device: &Device) -> &'static str {
+pub fn noun(device: &Device) -> &'static str {
     match () {
         () if is_a(device, "central-station") => "central station",
         () if is_a(device, "clinical-server") => "clinical server",
@@ -61,7 +61,7 @@ pub(crate) fn noun(device: &Device) -> &'static str {
 }
 
 /// A host's class as a noun within a sentence: `CT scanner`, `infusion pump`.
-pub(crate) fn class_noun(device: &Device) -> String {
+pub fn class_noun(device: &Device) -> String {
     noun_of_class(match device.value(Field::Class) {
         None if device.is_presumed_equipment() => "unidentified-device",
         None => "unidentified-host",
@@ -70,7 +70,7 @@ pub(crate) fn class_noun(device: &Device) -> String {
 }
 
 /// The same for the name of a class.
-pub(crate) fn noun_of_class(class: &str) -> String {
+pub fn noun_of_class(class: &str) -> String {
     let is_imaging = built_in().is_a(class, "imaging-modality");
     let class = match class {
         "workstation" => "office-pc",
@@ -88,7 +88,7 @@ pub(crate) fn noun_of_class(class: &str) -> String {
 }
 
 /// `1 CT scanner`, `2 imaging modalities`.
-pub(crate) fn plural(count: usize, noun: &str) -> String {
+pub fn plural(count: usize, noun: &str) -> String {
     match noun.strip_suffix("ty") {
         Some(stem) if count != 1 => format!("{count} {stem}ties"),
         _ => counted(count as u64, noun),

@@ -8,7 +8,7 @@
 
 mod description;
 mod grounds;
-pub(crate) mod provisional;
+pub mod provisional;
 mod shared;
 
 use wardmesh_common::id::TenantId;

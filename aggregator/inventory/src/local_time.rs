@@ -66,3 +66,11 @@ fn skipped_at(zone: &TimeZone, time: DateTime) -> Option<jiff::Timestamp> {
 fn timestamp(instant: jiff::Timestamp) -> Option<Timestamp> {
     instant.as_nanosecond().try_into().ok().map(Timestamp::from_nanos)
 }
+
+pub fn iso_date(time: Timestamp) -> String {
+    format!("{:.10}", time.to_rfc3339_millis())
+}
+
+pub fn year_of(time: Timestamp) -> u16 {
+    time.rfc3339_millis().as_str().get(..4).and_then(|year| year.parse().ok()).unwrap_or_default()
+}

@@ -9,11 +9,11 @@
 use std::borrow::Cow;
 
 use wardmesh_common::calls::{MANY, PORT, WEB, is_web, telling_port};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
 
 use crate::classify::Knowledge;
 use crate::classify::look_alikes::CONFIDENCE;
-use crate::state::inventory::devices::Device;
-use crate::state::inventory::evidence::Field;
 
 /// The registrant of a locally administered MAC address.
 pub(crate) const RANDOM: &str = "random";

@@ -1,8 +1,7 @@
 //! The IEEE's MA-L, MA-M and MA-S registries of MAC address blocks.
 
 use wardmesh_domain::state::inventory::oui::Block;
-
-use super::files::{Choices, Faults, Headings, Layout, Sheet};
+use wardmesh_files::{Choices, Faults, Headings, Layout, Sheet};
 
 /// Blocks of one file: the largest has 40,000.
 const BLOCKS_MAX: usize = 200_000;

@@ -1,6 +1,6 @@
 //! Recognises a scanner's export by its root element or its headings.
 
-use crate::files::{self, Content, plain};
+use wardmesh_files::{Content, plain};
 
 /// The start of a file in which its header row or root element is sought.
 const HEAD_BYTES: usize = 32 << 10;
@@ -38,7 +38,7 @@ impl Scanner {
     }
 
     /// The scanner whose export has some headings. `has` tests for one of several, in plain form.
-    pub(crate) fn of_headings(has: impl Fn(&[&str]) -> bool) -> Option<Self> {
+    pub fn of_headings(has: impl Fn(&[&str]) -> bool) -> Option<Self> {
         match () {
             () if has(&["nvtoid"]) => Some(Self::Greenbone),
             () if has(&["qid"]) && has(&["ip", "assetipv4"]) => Some(Self::Qualys),
@@ -59,16 +59,16 @@ pub enum Format {
 impl Format {
     /// `None` for a workbook, and for a file that no known scanner wrote.
     pub fn of(bytes: &[u8]) -> Option<Self> {
-        files::with_content(bytes, |content| Self::of_content(&content)).ok()?
+        wardmesh_files::with_content(bytes, |content| Self::of_content(&content)).ok()?
     }
 
-    pub(super) fn of_content(content: &Content<'_>) -> Option<Self> {
+    pub fn of_content(content: &Content<'_>) -> Option<Self> {
         let Content::Text(stream) = content else { return None };
         let text = stream.head();
         let head = text[..text.floor_char_boundary(HEAD_BYTES)].trim_start();
         match head.starts_with('<') {
             true => Self::of_xml(head),
-            false => files::lines(head).take(HEAD_LINES).find_map(Self::of_header),
+            false => wardmesh_files::lines(head).take(HEAD_LINES).find_map(Self::of_header),
         }
     }
 

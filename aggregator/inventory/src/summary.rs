@@ -8,10 +8,11 @@ use std::sync::LazyLock;
 use serde::ser::{Serialize, SerializeStruct, Serializer};
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::{MacAddress, display_rank};
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::identity::Identity;
+
+use crate::classify::Knowledge;
 
 /// A device as other resources refer to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,13 +73,13 @@ pub fn display_name(device: &Device) -> String {
 }
 
 /// The knowledge of this build, without imported packs.
-pub(crate) fn built_in() -> &'static Knowledge {
+pub fn built_in() -> &'static Knowledge {
     static KNOWLEDGE: LazyLock<Knowledge> = LazyLock::new(Knowledge::built_in);
     &KNOWLEDGE
 }
 
 /// The catalogue's name for a vendor that a list or a label spells in another way, such as `Draeger`.
-pub(crate) fn respelt_vendor(device: &Device) -> Option<&'static str> {
+pub fn respelt_vendor(device: &Device) -> Option<&'static str> {
     let given = &*device.vendor().filter(|known| known.source.is_given())?.value;
     built_in()
         .catalogues()
@@ -87,7 +88,7 @@ pub(crate) fn respelt_vendor(device: &Device) -> Option<&'static str> {
 }
 
 /// Every identifier but the addresses. Some may repeat.
-pub(crate) fn names(device: &Device) -> impl Iterator<Item = &str> {
+pub fn names(device: &Device) -> impl Iterator<Item = &str> {
     let aliases =
         device.believed().filter(|one| matches!(one.field, Field::Hostname | Field::AeTitle));
     let decided = NAMING.into_iter().filter_map(|field| device.value(field));

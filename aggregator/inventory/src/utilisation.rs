@@ -6,10 +6,11 @@ use std::ops::Range;
 
 use jiff::tz::TimeZone;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_store::rollups::HourOfUse;
+
+use crate::classify::Knowledge;
 
 pub const BEDSIDE: &str = "Use is inferred from network traffic. Confirm at the bedside before you disconnect, move or update a device.";
 

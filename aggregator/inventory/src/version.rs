@@ -2,12 +2,12 @@
 
 use std::cmp::Ordering;
 
-use super::words::is_among;
+use crate::words::{has_digit, is_among};
 
 const BYTES_MAX: usize = 100;
 
 /// Words that introduce a version: `Rev 2.6.1`.
-pub(super) const LABELS: &str =
+pub const LABELS: &str =
     "firmware fw rel release releases rev revision revisions software sw ver version versions";
 
 /// Words that number an update of a release: `4.20 SR1`.
@@ -29,8 +29,8 @@ enum Run {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Version {
-    pub(crate) written: String,
+pub struct Version {
+    pub written: String,
     runs: Vec<Run>,
     /// Stands for every version that starts with it: `12.x`, or the revision `M`.
     is_prefix: bool,
@@ -38,7 +38,7 @@ pub(crate) struct Version {
 
 /// The position of an installed version relative to one in an advisory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Relation {
+pub enum Relation {
     Ordered(Ordering),
     /// `1.5.2` against `1.5`.
     Finer,
@@ -50,7 +50,7 @@ pub(crate) enum Relation {
 
 impl Version {
     /// `None` for prose, lists and spans.
-    pub(crate) fn read(text: &str) -> Option<Self> {
+    pub fn read(text: &str) -> Option<Self> {
         if text.len() > BYTES_MAX {
             return None;
         }
@@ -82,17 +82,17 @@ impl Version {
     }
 
     /// Whether this is one large number, which may be a model or a version without its dots.
-    pub(super) fn is_bare(&self) -> bool {
+    pub fn is_bare(&self) -> bool {
         matches!(self.runs[..], [Run::Number { value: 100.., .. }]) && !self.is_prefix
     }
 
     /// The numbers of `VM5.0`; `None` unless two or more follow the name of a series.
-    pub(super) fn without_series(&self) -> Option<Self> {
+    pub fn without_series(&self) -> Option<Self> {
         let [Run::Series(_), rest @ ..] = &self.runs[..] else { return None };
         (rest.len() > 1).then(|| Self { runs: rest.to_vec(), ..self.clone() })
     }
 
-    pub(crate) fn relation(&self, named: &Self) -> Relation {
+    pub fn relation(&self, named: &Self) -> Relation {
         let are_zeros = |runs: &[Run]| runs.iter().all(|run| run.number() == Some(0));
         if let (Some(ours), Some(theirs)) = (self.major(), named.major()) {
             // A year or a part number is not comparable with a count from 1.
@@ -129,7 +129,7 @@ impl Version {
     }
 
     /// The version that a spreadsheet may have turned into this one: the named `3.40` for `3.4`, or `2.2.3` for `2.2.2003`.
-    pub(super) fn before_spreadsheet<'a>(
+    pub fn before_spreadsheet<'a>(
         &self,
         mut named: impl Iterator<Item = &'a Self>,
     ) -> Option<Self> {
@@ -194,7 +194,7 @@ impl Run {
 }
 
 /// Whether a text is a date such as `04-Feb` or `04.02.2021`, which spreadsheets make of versions.
-pub(crate) fn is_date(text: &str) -> bool {
+pub fn is_date(text: &str) -> bool {
     const MONTHS: &str = "jan feb mar mrz apr may mai jun jul aug sep sept oct okt nov dec dez";
     let is_day = |part: &str| matches!(part.parse::<u8>(), Ok(1..=31));
     let parts: Vec<&str> = text.trim().split(['.', '-', '/']).map(str::trim).collect();
@@ -247,7 +247,7 @@ fn join(text: &str) -> Option<String> {
 }
 
 /// The ends of `1.0-2.0`, `1-3` or `J-M`. `2018-1`, `01-05` and `5.17.1-754` are single versions.
-pub(super) fn span(text: &str) -> Option<(&str, &str)> {
+pub fn span(text: &str) -> Option<(&str, &str)> {
     let (from, to) = text.split_once(['-', '–'])?;
     let shapes: [fn(&str) -> bool; 3] = [
         |end| {
@@ -277,4 +277,9 @@ fn split(part: &str, runs: &mut Vec<Run>) -> Option<()> {
         }
         rest = after;
     }
+}
+
+/// False for placeholders such as `N/A` and `0`.
+pub fn is_version(text: &str) -> bool {
+    (has_digit(text) || Version::read(text).is_some()) && !text.chars().all(|c| "0.".contains(c))
 }

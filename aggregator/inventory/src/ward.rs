@@ -14,6 +14,8 @@
 //! - The keys are `protocol`, `name` (of the server, or the behaviour's object), `flows`, `sent` and `received` in bytes, `reply=none`, and
 //!   `reply=probe` for connections without data.
 
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::ops::RangeInclusive;
@@ -22,7 +24,6 @@ use wardmesh_common::calls::NO_DATA;
 use wardmesh_common::event::{Attribute, Counter, Event, EventKind, Party, Peer, Service};
 use wardmesh_common::net::{MacAddress, Transport};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::profiling::Profiler;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::{Action, Command};
 use wardmesh_domain::state::intents::Intent;
@@ -31,11 +32,14 @@ use wardmesh_domain::state::inventory::labels::{Label, Speaker};
 use wardmesh_domain::state::testkit::{Feed, Fleet, at, tenant};
 use wardmesh_store::rollups::{DAY, HOUR, Rollups};
 
-pub(crate) const SITE: &str = "a";
+use crate::profiling::Profiler;
+use crate::testkit::fleet_at;
 
-pub(crate) struct Ward {
-    pub(crate) state: State,
-    pub(crate) rollups: Rollups,
+pub const SITE: &str = "a";
+
+pub struct Ward {
+    pub state: State,
+    pub rollups: Rollups,
     hosts: BTreeMap<String, Party>,
     feed: Feed,
     now: Timestamp,
@@ -143,8 +147,8 @@ impl<'a> Line<'a> {
 
 impl Ward {
     /// A site with labelled hosts and their traffic. The clock stands an hour after the last row.
-    pub(crate) fn new(hosts: &str, rows: &str) -> Self {
-        let fleet = Fleet::at(&[SITE]);
+    pub fn new(hosts: &str, rows: &str) -> Self {
+        let fleet = fleet_at(&[SITE]);
         let mut ward = Self {
             feed: fleet.feed(1),
             now: fleet.now,
@@ -186,12 +190,12 @@ impl Ward {
     }
 
     /// The address of a named host, or the address that is given.
-    pub(crate) fn address(&self, end: &str) -> IpAddr {
+    pub fn address(&self, end: &str) -> IpAddr {
         self.hosts.get(end).and_then(|host| host.ip).unwrap_or_else(|| end.parse().unwrap())
     }
 
     /// The name of the host with an address, or else the address.
-    pub(crate) fn name(&self, address: IpAddr) -> String {
+    pub fn name(&self, address: IpAddr) -> String {
         let named = self.hosts.iter().find(|(_, host)| host.ip == Some(address));
         named.map_or_else(|| address.to_string(), |(name, _)| name.clone())
     }
@@ -215,7 +219,7 @@ impl Ward {
         self.apply(Action::Ingest(vec![self.feed.submission(frame)]));
     }
 
-    pub(crate) fn apply(&mut self, action: Action) {
+    pub fn apply(&mut self, action: Action) {
         let command = Command::new(self.now, action);
         self.rollups
             .record(&mut self.state, |state| Profiler::following(state).apply(state, &command));

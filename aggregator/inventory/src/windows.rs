@@ -1,28 +1,17 @@
-//! Windows releases: which ones a text may mean, and whether a CVE record lists one of them.
+//! Windows releases, and which of them a text may mean.
 
-use std::sync::LazyLock;
-
-use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::vulnerabilities::records::{Form, Product, Span};
-
-use crate::advisories::scheme::is_unbounded;
-use crate::advisories::words::is_among;
-use crate::feeds::freshness::{iso_date, year_of};
+use crate::words::is_among;
 
 /// A year and a month.
-type Month = (u16, u8);
+pub type Month = (u16, u8);
 
-fn month_of(time: Timestamp) -> Month {
-    (year_of(time), iso_date(time).get(5..7).and_then(|month| month.parse().ok()).unwrap_or(12))
-}
-
-struct Release {
-    line: &'static str,
-    version: &'static str,
+pub struct Release {
+    pub line: &'static str,
+    pub version: &'static str,
     /// The NT version.
-    nt: &'static str,
-    builds: (u32, u32),
-    appeared: Month,
+    pub nt: &'static str,
+    pub builds: (u32, u32),
+    pub appeared: Month,
 }
 
 const fn release(
@@ -36,7 +25,7 @@ const fn release(
 }
 
 /// The releases of Windows Server between those that are named after a year.
-const CHANNEL: &str = "Server Core";
+pub const CHANNEL: &str = "Server Core";
 
 /// Builds and years as endoflife.date lists them; the months, and the releases before Windows XP, are model-labelled.
 const RELEASES: [Release; 49] = [
@@ -91,47 +80,32 @@ const RELEASES: [Release; 49] = [
     release("RT 8.1", "", "", (0, 0), (2013, 8)),
 ];
 
-const ALL: u64 = (1 << RELEASES.len()) - 1;
-
-/// Words that a product's name may have and still name Windows itself.
-const VOCABULARY: &str = "microsoft windows server nt xp vista me ce embedded compact standard posready rt se for based systems \
-    version x64 x86 arm64 itanium bit service pack core installation edition professional enterprise ltsb ltsc iot";
+pub const ALL: u64 = (1 << RELEASES.len()) - 1;
 
 /// The releases that an installed Windows may be, as bits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Windows {
-    releases: u64,
-    service_pack: Option<u8>,
-    build: Option<u32>,
+pub struct Windows {
+    pub releases: u64,
+    pub service_pack: Option<u8>,
+    pub build: Option<u32>,
     /// The update revision after the build, which no traffic shows.
-    revision: Option<u32>,
+    pub revision: Option<u32>,
 }
 
-/// How a record's product relates to an installed Windows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Listed {
-    Yes,
-    /// Some of the releases that the device may run.
-    Partly,
-    /// Only a later service pack. Microsoft does not list those that it no longer supports.
-    LaterPack,
-    No,
-}
-
-fn select(wanted: impl Fn(&Release) -> bool) -> u64 {
+pub fn select(wanted: impl Fn(&Release) -> bool) -> u64 {
     (0..).zip(&RELEASES).filter(|(_, one)| wanted(one)).fold(0, |bits, (at, _)| bits | 1 << at)
 }
 
-fn lines(names: &[&str]) -> u64 {
+pub fn lines(names: &[&str]) -> u64 {
     select(|one| names.iter().any(|name| name.eq_ignore_ascii_case(one.line)))
 }
 
-fn members(bits: u64) -> impl Iterator<Item = &'static Release> + Clone {
+pub fn members(bits: u64) -> impl Iterator<Item = &'static Release> + Clone {
     (0..).zip(&RELEASES).filter(move |(at, _)| bits & 1 << at != 0).map(|(_, one)| one)
 }
 
 /// `narrower` if it agrees with `bits`.
-const fn narrowed(bits: u64, narrower: u64) -> u64 {
+pub const fn narrowed(bits: u64, narrower: u64) -> u64 {
     if bits & narrower == 0 { bits } else { bits & narrower }
 }
 
@@ -144,7 +118,7 @@ fn abbreviated_server(word: &str) -> Option<String> {
     Some(format!("windows server 20{:02} {second}", year.parse::<u8>().ok()?))
 }
 
-fn words(text: &str) -> Vec<String> {
+pub fn words(text: &str) -> Vec<String> {
     let lower = text.to_ascii_lowercase().replace("(r)", "").replace("service pack ", "sp");
     let words = lower
         .split(|c: char| !c.is_ascii_alphanumeric() && c != '.')
@@ -178,7 +152,7 @@ fn words(text: &str) -> Vec<String> {
 }
 
 /// The releases of one alternative, such as `server 2012 r2`, by its name alone.
-fn by_name(words: &[String]) -> u64 {
+pub fn by_name(words: &[String]) -> u64 {
     let has = |list: &str| words.iter().any(|word| is_among(word, list));
     let version = words.iter().find(|word| RELEASES.iter().any(|one| one.version == **word));
     let server =
@@ -219,7 +193,7 @@ fn by_name(words: &[String]) -> u64 {
 }
 
 /// The build and revision in `10.0.14393.6709`, `19045.3803` or `7601`.
-fn build(word: &str) -> Option<(u32, Option<u32>)> {
+pub fn build(word: &str) -> Option<(u32, Option<u32>)> {
     let mut numbers = word
         .split('.')
         .filter_map(|part| part.parse::<u32>().ok())
@@ -229,7 +203,7 @@ fn build(word: &str) -> Option<(u32, Option<u32>)> {
 }
 
 /// An enablement package raises the build that people see, and not the one that NTLM sends.
-fn by_build(build: u32) -> u64 {
+pub fn by_build(build: u32) -> u64 {
     select(|one| build == one.builds.0 || build == one.builds.1 || one.nt == "6.0" && build == 6002)
 }
 
@@ -237,23 +211,23 @@ fn by_build(build: u32) -> u64 {
 const CUMULATIVE_FROM: u32 = 10_240;
 
 /// The build that shares its revisions with one, if its updates are cumulative.
-fn base_build(build: u32) -> Option<u32> {
+pub fn base_build(build: u32) -> Option<u32> {
     members(by_build(build)).map(|one| one.builds.0).min().filter(|base| *base >= CUMULATIVE_FROM)
 }
 
 /// The base build and the revision in a record's bound.
-pub(super) fn cumulative_build(bound: &str) -> Option<(u32, u32)> {
+pub fn cumulative_build(bound: &str) -> Option<(u32, u32)> {
     let (number, revision) = build(bound)?;
     base_build(number).zip(revision)
 }
 
-fn service_pack(word: &str) -> Option<u8> {
+pub fn service_pack(word: &str) -> Option<u8> {
     word.strip_prefix("sp")?.get(..1)?.parse().ok()
 }
 
 impl Windows {
     /// Reads an operating system's name, such as `Windows 7 or Server 2008 R2` or `XP Embedded`.
-    pub(crate) fn read(text: &str) -> Option<Self> {
+    pub fn read(text: &str) -> Option<Self> {
         let words = words(&text.replace(", Server", " or Server"));
         let first = words.first()?;
         let is_server =
@@ -284,7 +258,7 @@ impl Windows {
     }
 
     /// Adds the build and service pack in a text, where they agree with the releases.
-    pub(super) fn refined(mut self, text: &str) -> Self {
+    pub fn refined(mut self, text: &str) -> Self {
         let words = words(text);
         if let Some((number, revision)) = words.iter().find_map(|word| build(word))
             && self.releases & by_build(number) != 0
@@ -302,7 +276,7 @@ impl Windows {
     }
 
     /// What two sources say together; `None` if they disagree.
-    pub(crate) fn with(self, other: Self) -> Option<Self> {
+    pub fn with(self, other: Self) -> Option<Self> {
         let releases = self.releases & other.releases;
         let (build, revision) = if self.build.is_some() {
             (self.build, self.revision)
@@ -313,7 +287,7 @@ impl Windows {
         (releases != 0).then_some(Self { releases, service_pack, build, revision })
     }
 
-    pub(super) fn name(self) -> String {
+    pub fn name(self) -> String {
         let mut lines: Vec<_> = members(self.releases).map(|one| one.line).collect();
         lines.dedup();
         match lines[..] {
@@ -325,7 +299,7 @@ impl Windows {
     }
 
     /// The release, service pack and build, as far as they are known.
-    pub(super) fn version(self) -> Option<String> {
+    pub fn version(self) -> Option<String> {
         let only = members(self.releases)
             .next()
             .filter(|one| self.releases.is_power_of_two() && !one.version.is_empty());
@@ -339,7 +313,7 @@ impl Windows {
             .filter(|text| !text.is_empty())
     }
 
-    pub(crate) fn title(self) -> String {
+    pub fn title(self) -> String {
         self.version().map_or_else(|| self.name(), |version| format!("{} {version}", self.name()))
     }
 
@@ -352,160 +326,13 @@ impl Windows {
         self.build.zip(other.build).is_none_or(|(own, other)| own == other)
     }
 
-    pub(crate) const fn has_revision(self) -> bool {
+    pub const fn has_revision(self) -> bool {
         self.revision.is_some()
     }
 
-    pub(super) fn cumulative_build(self) -> Option<(u32, u32)> {
+    pub fn cumulative_build(self) -> Option<(u32, u32)> {
         base_build(self.build?).zip(self.revision)
     }
-
-    /// Whether a span ends at a later revision of this build.
-    pub(crate) fn lacks_fix(self, span: &Span) -> bool {
-        let both = self.cumulative_build().zip(cumulative_build(&span.to));
-        !span.is_unaffected && both.is_some_and(|(own, bound)| own.0 == bound.0 && own.1 < bound.1)
-    }
-
-    /// Whether a span ends at a revision of another build, which says nothing about this one.
-    pub(crate) fn is_other_build(self, span: &Span) -> bool {
-        let both = self.cumulative_build().zip(cumulative_build(&span.to));
-        both.is_some_and(|(own, bound)| own.0 != bound.0)
-    }
-
-    /// Whether it may lack the fix in a span of another release, which gets the same updates: 21H2 and 22H2.
-    pub(crate) fn may_share_flaw(self, named: u64, span: &Span) -> bool {
-        let Some((base, fixed)) = cumulative_build(&span.to) else { return false };
-        let is_sibling = |own: &Release| {
-            own.builds.0 == base
-                && members(named).any(|one| one.line == own.line && one.builds.0 == base)
-        };
-        let is_patched = self.revision.is_some_and(|own| own >= fixed);
-        !span.is_unaffected && !is_patched && members(self.releases).all(is_sibling)
-    }
-
-    /// Whether each release that it may be is older than all the `named` ones.
-    pub(crate) fn is_older_than(self, named: u64) -> bool {
-        let first = members(named).map(|one| one.appeared).min();
-        members(self.releases).all(|one| !one.nt.is_empty() && Some(one.appeared) < first)
-    }
-
-    /// Whether the release is so open that nearly every record might apply.
-    pub(crate) fn is_vague(self) -> bool {
-        let years = members(self.releases).map(|one| one.appeared.0);
-        years.clone().min().zip(years.max()).is_some_and(|(first, last)| last - first > 12)
-    }
-
-    /// Whether each release that it may be appeared after the month of `time`.
-    pub(crate) fn is_newer_than(self, time: Timestamp) -> bool {
-        let month = month_of(time);
-        members(self.releases).all(|one| one.appeared > month)
-    }
-
-    /// Whether a product with the `named` releases can be about this system. Its versions may name another server.
-    pub(crate) fn may_be(self, named: u64) -> bool {
-        static SERVERS: LazyLock<u64> =
-            LazyLock::new(|| select(|one| one.line.starts_with("Server")));
-        static VARIANTS: LazyLock<u64> =
-            LazyLock::new(|| lines(&[CHANNEL, "Server 2008 R2", "Server 2012 R2"]));
-        self.releases & (named | if named & *SERVERS == 0 { 0 } else { *VARIANTS }) != 0
-    }
-
-    /// Compares with a product that [`releases_named`] gave `named`.
-    pub(crate) fn is_listed(
-        self,
-        named: u64,
-        product: &Product,
-        published: Option<Timestamp>,
-    ) -> Listed {
-        let applies = |span: &&Span| {
-            let packs = [&span.from, &span.to].map(|text| service_pack(text));
-            let is_later = packs.iter().flatten().any(|listed| self.service_pack > Some(*listed));
-            let bound = build(&span.to).filter(|(number, _)| {
-                by_build(*number) & self.releases != 0
-                    || base_build(*number)
-                        .is_some_and(|base| self.build.and_then(base_build) == Some(base))
-            });
-            let is_patched = self
-                .revision
-                .zip(bound.and_then(|(_, revision)| revision))
-                .is_some_and(|(own, bound)| {
-                    own > bound
-                        || own == bound && matches!(span.form, Form::FromBefore | Form::AfterBefore)
-                });
-            !span.is_unaffected && !is_later && !is_patched
-        };
-        let spans = product.spans.iter().filter(applies);
-        // A name without a release does not cover releases that appeared after the fix. A later edit may name them.
-        let month = published.map(month_of);
-        let earlier = select(|one| month.is_none_or(|month| one.appeared <= month));
-        let covered = if named.is_power_of_two() { earlier | named } else { earlier };
-        let listed = spans.fold(0, |bits, span| {
-            let own = releases_of(named, span, product);
-            bits | if own.is_power_of_two() { own } else { own & covered }
-        });
-        // Clients and servers of one build share their code.
-        let shared = members(listed & self.releases).fold(listed, |bits, one| {
-            bits | select(|other| one.builds.0 > 0 && other.builds == one.builds)
-        });
-        let is_earlier_pack = || {
-            let mut spans = product.spans.iter().filter(applies);
-            spans.all(|span| {
-                [&span.from, &span.to]
-                    .iter()
-                    .filter_map(|text| service_pack(text))
-                    .any(|listed| self.service_pack.is_some_and(|own| own < listed))
-            })
-        };
-        match listed & self.releases {
-            0 => Listed::No,
-            _ if is_earlier_pack() => Listed::LaterPack,
-            _ if self.releases & !shared == 0 => Listed::Yes,
-            _ => Listed::Partly,
-        }
-    }
-}
-
-/// The releases that one span of a product selects.
-fn releases_of(named: u64, span: &Span, product: &Product) -> u64 {
-    let base = members(named).next().map(|one| one.line).unwrap_or_default();
-    let is_r2 = |text: &str| text.to_ascii_lowercase().starts_with("r2");
-    let second = lines(&[&format!("{base} R2")]);
-    match span.form {
-        Form::Exact if is_r2(&span.from) || is_r2(&span.to) => narrowed(named | second, second),
-        // In NVD's older names, the first Windows 10 has no version and the later ones have.
-        Form::Exact
-            if &*span.from == "-"
-                && product.spans.iter().any(|one| {
-                    select(|release| release.version == &*one.from && !one.from.is_empty()) != 0
-                }) =>
-        {
-            narrowed(named, select(|one| one.version == "1507"))
-        }
-        Form::Exact if select(|one| one.version == &*span.from) != 0 && named != ALL => {
-            by_name(&words(&format!("{base} {}", span.from)))
-        }
-        _ if is_unbounded(span) && product.key.starts_with("cpe:") => named | second,
-        _ => match [&span.to, &span.from].into_iter().find_map(|text| build(text)) {
-            // An upper bound alone also covers the releases before it.
-            Some((number, _)) if span.from.is_empty() && !named.is_power_of_two() => {
-                named & select(|one| one.builds.1 <= number)
-            }
-            Some((number, _)) => narrowed(named | second, by_build(number)),
-            None => named,
-        },
-    }
-}
-
-/// The releases in the name of one of Microsoft's products; `None` unless that is Windows itself.
-pub(crate) fn releases_named(vendor: &str, name: &str) -> Option<u64> {
-    if !vendor.get(..9).is_some_and(|start| start.eq_ignore_ascii_case("microsoft")) {
-        return None;
-    }
-    let words = words(name);
-    let is_known =
-        |word: &String| is_among(word, VOCABULARY) || word.contains(|c: char| c.is_ascii_digit());
-    (words.iter().any(|word| word == "windows") && words.iter().all(is_known))
-        .then(|| by_name(&words))
 }
 
 #[cfg(test)]
@@ -544,46 +371,5 @@ mod tests {
                 .map(|one| format!("{} {}", one.name(), one.version().unwrap_or_default()));
             assert_eq!(read.unwrap_or_default().trim_end(), expected, "{text}");
         }
-    }
-
-    #[test]
-    fn a_name_without_versions_covers_the_second_release_only_once_that_exists() {
-        let product = Product {
-            key: "cpe:microsoft:windows_server_2008".into(),
-            kind: wardmesh_domain::state::vulnerabilities::records::ProductKind::OperatingSystem,
-            scope: "".into(),
-            spans: [Span {
-                form: Form::FromBefore,
-                from: "".into(),
-                to: "".into(),
-                is_unaffected: false,
-            }]
-            .into(),
-        };
-        let named = releases_named("microsoft", "windows_server_2008").unwrap();
-        for (system, published, expected) in [
-            ("Windows Server 2008", "2009-01-14", Listed::Yes),
-            ("Windows Server 2008 R2", "2009-01-14", Listed::No),
-            ("Windows Server 2008 R2", "2009-11-11", Listed::Yes),
-        ] {
-            let published = format!("{published}T00:00:00Z").parse().ok();
-            assert_eq!(
-                Windows::read(system).unwrap().is_listed(named, &product, published),
-                expected,
-                "{system}"
-            );
-        }
-    }
-
-    #[test]
-    fn other_products_of_microsoft_are_not_windows() {
-        for name in [
-            "windows_media_player",
-            "windows_server_update_services",
-            "Windows 10 Update Assistant",
-        ] {
-            assert_eq!(releases_named("microsoft", name), None, "{name}");
-        }
-        assert_eq!(releases_named("example", "windows_7"), None);
     }
 }

@@ -1,22 +1,22 @@
 //! Splits names into words, ignoring case, accents and punctuation.
 
-use wardmesh_domain::classify::catalogue::without_accent;
+use crate::classify::catalogue::without_accent;
 
 /// A run of letters or a number: `EC40` and `EC 40` have the same two words.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Word {
-    pub(super) text: String,
+pub struct Word {
+    pub text: String,
     /// The separator before it; `None` if it touches the previous word.
-    pub(super) gap: Option<char>,
+    pub gap: Option<char>,
 }
 
 impl Word {
-    pub(super) fn is_number(&self) -> bool {
+    pub fn is_number(&self) -> bool {
         self.text.starts_with(|c: char| c.is_ascii_digit())
     }
 }
 
-pub(super) fn split(text: &str) -> Vec<Word> {
+pub fn split(text: &str) -> Vec<Word> {
     let (mut words, mut gap) = (Vec::<Word>::new(), Some(' '));
     for letter in text.chars().flat_map(char::to_lowercase) {
         let letter = if letter.is_ascii() { letter } else { without_accent(letter) };
@@ -37,12 +37,12 @@ pub(super) fn split(text: &str) -> Vec<Word> {
 }
 
 /// The inverse of [`split`], in lower case.
-pub(super) fn spell(words: &[Word]) -> String {
+pub fn spell(words: &[Word]) -> String {
     words.iter().flat_map(|word| word.gap.into_iter().chain(word.text.chars())).collect()
 }
 
 /// The words of a text without the gaps between them.
-pub(crate) fn fold(text: &str) -> String {
+pub fn fold(text: &str) -> String {
     // Only a dot within a number needs the words.
     if text.is_ascii() && !text.contains('.') {
         let mut folded = text.to_ascii_lowercase();
@@ -53,12 +53,12 @@ pub(crate) fn fold(text: &str) -> String {
 }
 
 /// The words of a text, in lower case.
-pub(crate) fn texts(text: &str) -> Vec<String> {
+pub fn texts(text: &str) -> Vec<String> {
     split(text).into_iter().map(|word| word.text).collect()
 }
 
 /// The first run of whole words that spells a folded text.
-pub(super) fn find(words: &[Word], folded: &str) -> Option<std::ops::Range<usize>> {
+pub fn find(words: &[Word], folded: &str) -> Option<std::ops::Range<usize>> {
     (0..words.len()).find_map(|start| {
         let mut rest = folded;
         for (at, word) in words.iter().enumerate().skip(start) {
@@ -72,12 +72,12 @@ pub(super) fn find(words: &[Word], folded: &str) -> Option<std::ops::Range<usize
 }
 
 /// Whether some whole words of a text spell a folded text.
-pub(crate) fn is_spelt_in(folded: &str, text: &str) -> bool {
+pub fn is_spelt_in(folded: &str, text: &str) -> bool {
     find(&split(text), folded).is_some()
 }
 
 /// Whether a word is in a space-separated list, ignoring case.
-pub(crate) fn is_among(word: &str, list: &str) -> bool {
+pub fn is_among(word: &str, list: &str) -> bool {
     let Some(first) = word.bytes().next() else { return list.split(' ').any(str::is_empty) };
     let list = list.as_bytes();
     let is_gap = |at: usize| list.get(at).is_none_or(|byte| *byte == b' ');
@@ -95,16 +95,16 @@ pub(crate) fn is_among(word: &str, list: &str) -> bool {
 }
 
 /// Whether a text has a word of a space-separated list.
-pub(crate) fn mentions(text: &str, list: &str) -> bool {
+pub fn mentions(text: &str, list: &str) -> bool {
     text.split(|c: char| !c.is_alphabetic()).any(|word| is_among(word, list))
 }
 
-pub(crate) fn has_digit(text: &str) -> bool {
+pub fn has_digit(text: &str) -> bool {
     text.contains(|c: char| c.is_ascii_digit())
 }
 
 /// The text before and after the first of some lower-case phrases, ignoring case.
-pub(super) fn cut<'a>(text: &'a str, phrases: &[&str]) -> Option<(&'a str, &'a str)> {
+pub fn cut<'a>(text: &'a str, phrases: &[&str]) -> Option<(&'a str, &'a str)> {
     let lower = text.to_ascii_lowercase();
     let (at, length) =
         phrases.iter().filter_map(|phrase| Some((lower.find(phrase)?, phrase.len()))).min()?;
@@ -112,7 +112,7 @@ pub(super) fn cut<'a>(text: &'a str, phrases: &[&str]) -> Option<(&'a str, &'a s
 }
 
 /// The text outside brackets, and the content of each outermost pair.
-pub(super) fn brackets(text: &str) -> (String, Vec<String>) {
+pub fn brackets(text: &str) -> (String, Vec<String>) {
     let (mut outside, mut inside, mut depth) = (String::new(), Vec::<String>::new(), 0_u32);
     for letter in text.replace("((", "(").chars() {
         match (letter, inside.last_mut()) {

@@ -430,6 +430,7 @@ mod tests {
 
     use tempfile::TempDir;
     use wardmesh_domain::state::testkit::{Fleet, sighting};
+    use wardmesh_inventory::testkit::fleet_at;
     use wardmesh_raft::snapshot::Snapshots;
     use wardmesh_raft::types::{LeaderId, LogId, Membership, StoredMembership};
 
@@ -441,7 +442,7 @@ mod tests {
 
     /// Writes a snapshot of a two-node cluster with one device.
     fn backup(folder: &TempDir) -> (PathBuf, Fleet) {
-        let mut fleet = Fleet::at(&["east"]);
+        let mut fleet = fleet_at(&["east"]);
         let mut feed = fleet.feed(1);
         fleet.hear(&mut feed, &[sighting("00:03:b1:00:00:01", 1)]);
         let members = BTreeMap::from([(1, member("agg-1")), (2, member("agg-2"))]);

@@ -1,9 +1,9 @@
 //! Entry points for `fuzz/`. Each returns whether a parser accepted the input.
 
-pub use wardmesh_analysis::fuzzing::{documents, filters, packs, phrases, scans, tables};
 use wardmesh_api::http::fuzz_sign_in;
 use wardmesh_connectors::clickhouse::row;
 pub use wardmesh_connectors::inventories::fuzzing::netbox;
+pub use wardmesh_query::fuzzing::{documents, filters, packs, phrases, scans, tables};
 use wardmesh_raft::rpc::Report;
 use wardmesh_store::rollups;
 

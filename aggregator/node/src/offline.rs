@@ -13,27 +13,26 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
-use wardmesh_analysis::behaviours::Monitor;
-use wardmesh_analysis::cmms::join;
-use wardmesh_analysis::exposures::Catalogue;
-use wardmesh_analysis::identity;
-use wardmesh_analysis::networks::survey::Survey;
 use wardmesh_api::http::LocalApi;
 use wardmesh_common::id::{ClusterId, SensorId, SiteId, TenantId};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::frame::{Frame, Schema, Seal, seal};
 use wardmesh_common::wire::{Lane, v1};
-use wardmesh_domain::profiling::Profiler;
-use wardmesh_domain::state::State;
-use wardmesh_domain::state::Stored;
+use wardmesh_detection::behaviours::Monitor;
 use wardmesh_domain::state::command::{Action, Command, DefineSite, Enrol, OpenEpoch, Submission};
 use wardmesh_domain::state::detection::deviations::LATENESS;
 use wardmesh_domain::state::detection::settings::LearningPeriod;
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::receipt::{BatchReceipt, Receipt};
 use wardmesh_domain::state::resources::connectors::Connector;
+use wardmesh_domain::state::{State, Stored};
+use wardmesh_inventory::cmms::join;
+use wardmesh_inventory::identity;
+use wardmesh_inventory::networks::survey::Survey;
+use wardmesh_inventory::profiling::Profiler;
 use wardmesh_store::rollups::{Retention, Rollups};
+use wardmesh_vulnerabilities::exposures::Catalogue;
 
 use crate::tasks::check_policies::PolicyMonitor;
 

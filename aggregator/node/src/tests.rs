@@ -8,14 +8,15 @@ use std::path::{Path, PathBuf};
 
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
-use wardmesh_common::advisory::Maker;
 use wardmesh_common::indicator::Indicator;
 use wardmesh_common::net::is_public;
+use wardmesh_domain::advisory::Maker;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::Command;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::testkit::{Fleet, tenant};
+use wardmesh_inventory::testkit::apply_and_classify;
 use wardmesh_raft::snapshot::SnapshotFile;
 use wardmesh_store::archive::Archive;
 
@@ -61,7 +62,7 @@ fn the_released_state_keeps_its_records_through_the_upgrade() {
     };
     for versions in [&[2][..], &[3], &[2, 3]] {
         let state = released_state();
-        let mut fleet = Fleet { now: state.at(), state };
+        let mut fleet = Fleet { step: apply_and_classify, now: state.at(), state };
         let before = records(&fleet);
         for version in versions {
             assert_eq!(fleet.decide(Intent::Upgrade(*version)), Receipt::Accepted);

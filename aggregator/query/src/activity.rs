@@ -1,12 +1,14 @@
 //! Audit entries about devices, findings, work and policies, as titles that any role may read within its sites.
 
-use super::view::Pinned;
-use crate::access::principal::Principal;
 use std::borrow::Cow;
-use wardmesh_analysis::summary::display_name;
+
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::audit::AuditEntry;
 use wardmesh_domain::state::detection::work::WorkItem;
+use wardmesh_inventory::summary::display_name;
+
+use super::view::Pinned;
+use crate::access::principal::Principal;
 
 /// The actions that are listed, in words. Those of access control and of the cluster stay in the audit log.
 #[rustfmt::skip]

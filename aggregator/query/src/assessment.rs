@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use parking_lot::{RwLock, RwLockWriteGuard};
-use wardmesh_analysis::exposures::Catalogue;
-use wardmesh_analysis::risk::{Assessor, OpenFindings, ended_systems};
-use wardmesh_analysis::search::{Scores, Search};
 use wardmesh_domain::state::State;
+use wardmesh_vulnerabilities::exposures::Catalogue;
+use wardmesh_vulnerabilities::risk::{Assessor, OpenFindings, ended_systems};
 
 use super::derived::{Dated, Need, Pin, Recipe, Version};
 use super::inventory::Inventory;
 use super::requester::Stamp;
 use crate::access::principal::Principal;
+use crate::device_search::{Scores, Search};
 use crate::{Error, QueryApi};
 
 pub(super) struct Assessment {

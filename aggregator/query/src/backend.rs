@@ -6,15 +6,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use wardmesh_analysis::device_journal::DeviceJournal;
 use wardmesh_common::id::{ClusterId, NodeId, TenantId};
 use wardmesh_common::tls::key::Fingerprint;
 use wardmesh_connectors::clickhouse::History;
 use wardmesh_connectors::sinks::Environment;
-use wardmesh_domain::profiling::Library;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_inventory::device_journal::DeviceJournal;
+use wardmesh_inventory::profiling::Library;
 use wardmesh_store::rollups::Rollups;
 use wardmesh_store::{EventPage, EventQuery, EventRef, Store, StoredEvent};
 

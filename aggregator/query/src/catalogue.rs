@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use wardmesh_analysis::cmms::units::Units;
-use wardmesh_analysis::exposures::{Catalogue, coverage_print};
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::documents::{
     Kind, ModelSupport, ProductLink, ProductList, RequiredActions, ScanImport,
 };
-use wardmesh_domain::profiling::Compiled;
 use wardmesh_domain::state::State;
+use wardmesh_inventory::cmms::units::Units;
+use wardmesh_inventory::profiling::Compiled;
+use wardmesh_vulnerabilities::exposures::{Catalogue, coverage_print};
 
 use super::derived::{Dated, Need, Pin, Recipe, Version};
 use super::requester::{Requester, Stamp};

@@ -2,18 +2,18 @@
 //!
 //! A listing that is refused changes nothing, because it may be the wrong equipment's.
 
-use wardmesh_analysis::rulesets::Format;
-use wardmesh_analysis::rulesets::listing::{Found, Listing};
-use wardmesh_analysis::segmentation::mitigation::open_ways;
-use wardmesh_analysis::segmentation::resolve::protected;
-use wardmesh_analysis::segmentation::site::Site;
-use wardmesh_analysis::segmentation::{networks, stamp};
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{CorrectedExport, Kind, NeedAnswers, RuleCheck, RuleMonitoring};
 use wardmesh_domain::state::intents::{Intent, Note};
 use wardmesh_domain::state::resources::documents::Change;
 use wardmesh_domain::state::resources::segmentation::{Confirm, Enforcement, Prefix, Step};
+use wardmesh_segmentation::mitigation::open_ways;
+use wardmesh_segmentation::resolve::protected;
+use wardmesh_segmentation::rulesets::Format;
+use wardmesh_segmentation::rulesets::listing::{Found, Listing};
+use wardmesh_segmentation::site::Site;
+use wardmesh_segmentation::{networks, stamp};
 
 use crate::consistency::WAIT_DEFAULT;
 use crate::patches::flaws_of;

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use wardmesh_analysis::segmentation::warnings::{Sentence, Warning};
 use wardmesh_domain::documents::{LastSignIn, Person};
 use wardmesh_domain::state::resources::credentials::Role;
 use wardmesh_domain::state::resources::segmentation::{Revision, Rollout};
+use wardmesh_segmentation::warnings::{Sentence, Warning};
 
 use crate::segmentation::refusal;
 use crate::view::View;

@@ -5,19 +5,18 @@ use std::net::IpAddr;
 use std::ops::RangeInclusive;
 
 use ipnet::IpNet;
-use wardmesh_analysis::cmms::service::{IN_SERVICE, LEAVING, OUT_OF_SERVICE};
-use wardmesh_analysis::lists::{Context, Term};
-use wardmesh_analysis::risk::{Kind, LEVELS};
-use wardmesh_analysis::search::{Attribute, Filter, Test};
-use wardmesh_analysis::search::{DEVICES, UNKNOWN};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::inventory::evidence::{Criticality, Lifecycle};
 use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_inventory::cmms::service::{IN_SERVICE, LEAVING, OUT_OF_SERVICE};
+use wardmesh_vulnerabilities::risk::{Kind, LEVELS};
 
 use super::requester::Requester;
+use crate::device_search::{Attribute, DEVICES, Filter, Test, UNKNOWN};
 use crate::format::deadline;
+use crate::lists::language::{Context, Term};
 use crate::parameters::{Parameters, StoredQuery};
 use crate::{Error, QueryApi};
 
@@ -232,7 +231,7 @@ fn test(attribute: Attribute, value: &str) -> Result<Test, String> {
             let (name, wanted) = value.split_once('=').ok_or_else(|| invalid("NAME=VALUE"))?;
             Test::Is(format!(
                 "{}={}",
-                wardmesh_analysis::annotations::field_name(name)?,
+                wardmesh_inventory::annotations::field_name(name)?,
                 wanted.trim()
             ))
         }

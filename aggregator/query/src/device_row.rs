@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use serde::Serialize;
-use wardmesh_analysis::exposures::{Equipment, Unseen};
-use wardmesh_analysis::summary::{display_name, unit_id};
 use wardmesh_common::net::{MacAddress, is_link_local};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::networks::Network;
 use wardmesh_domain::state::inventory::profile::Category;
-
 use wardmesh_domain::state::inventory::surroundings::Surroundings;
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_inventory::summary::{display_name, unit_id};
+use wardmesh_vulnerabilities::exposures::Equipment;
 
 use crate::ToSchema;
 use crate::format::{displayed_all, moment};
@@ -250,6 +250,7 @@ mod tests {
     #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
     use wardmesh_domain::state::testkit::{Fleet, from_ip, says, sighting};
+    use wardmesh_inventory::testkit::fleet_at;
 
     use super::*;
 
@@ -274,7 +275,7 @@ mod tests {
 
     #[test]
     fn a_bare_row_is_as_long_as_it_is_taken_for() {
-        let mut fleet = Fleet::at(&["north"]);
+        let mut fleet = fleet_at(&["north"]);
         let mut feed = fleet.feed(1);
         fleet.hear(&mut feed, &[sighting("00:09:fb:00:00:01", 5)]);
         let mut device = fleet.device("00:09:fb:00:00:01").clone();
@@ -299,7 +300,7 @@ mod tests {
 
     #[test]
     fn what_does_not_fit_is_left_out_and_said() {
-        let mut fleet = Fleet::at(&["north"]);
+        let mut fleet = fleet_at(&["north"]);
         let (mut feed, station) = (fleet.feed(1), "00:09:fb:00:00:01");
         fleet.hear(&mut feed, &[from_ip(sighting(station, 5), [10, 0, 0, 1])]);
         let short: serde_json::Value =

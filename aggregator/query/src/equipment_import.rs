@@ -1,36 +1,33 @@
 //! Imports an equipment list: reads the file, matches its rows to devices and commits the differences.
 
+use serde::Serialize;
+use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_common::wording::REMOVALS_ADVICE;
+use wardmesh_domain::documents::{ListMapping, Unreadable};
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::inventory::annotations::Values;
+use wardmesh_domain::state::inventory::assets::ASSETS_MAX;
+use wardmesh_domain::state::inventory::cmms::{ListChange, Lists};
+use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_files::Choices;
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::cmms::import::{Plan, changed_values, emptied_fields};
+use wardmesh_inventory::cmms::keys;
+use wardmesh_inventory::cmms::list::{Line, Reader, Reading};
+use wardmesh_inventory::cmms::mapping::{self, Meanings, Usage};
+use wardmesh_inventory::cmms::matching::Known;
+use wardmesh_inventory::cmms::supplement::{Dates, Details, Versions};
+use wardmesh_inventory::cmms::units::Units;
+
 use super::requester::Requester;
-use crate::ToSchema;
 use crate::access::principal::Principal;
-use crate::aside;
 use crate::backend::Consistency;
 use crate::consistency::{RETRY, WAIT_DEFAULT};
 use crate::long_reads::visible_devices;
 use crate::propose::decided;
 use crate::table::TableLayout;
-use crate::{Error, ErrorKind, QueryApi};
-use serde::Serialize;
-use wardmesh_analysis::cmms::import::{Plan, changed_values, emptied_fields};
-use wardmesh_analysis::cmms::keys;
-use wardmesh_analysis::cmms::list::{Line, Reader, Reading};
-use wardmesh_analysis::cmms::mapping::{self, Meanings, Usage};
-use wardmesh_analysis::cmms::matching::Known;
-use wardmesh_analysis::cmms::supplement::{Dates, Details, Versions};
-use wardmesh_analysis::cmms::units::Units;
-use wardmesh_analysis::files::Choices;
-use wardmesh_common::id::SiteId;
-use wardmesh_common::id::TenantId;
-use wardmesh_common::wording::REMOVALS_ADVICE;
-use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::documents::{ListMapping, Unreadable};
-use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::intents::Decision;
-use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::inventory::annotations::Values;
-use wardmesh_domain::state::inventory::assets::ASSETS_MAX;
-use wardmesh_domain::state::inventory::cmms::{ListChange, Lists};
-use wardmesh_domain::state::resources::documents::Change;
+use crate::{Error, ErrorKind, QueryApi, ToSchema, aside};
 
 mod parts;
 
@@ -162,7 +159,7 @@ const fn is_zero(count: &usize) -> bool {
 pub struct Request {
     pub dry_run: bool,
     pub site: Option<SiteId>,
-    /// The list's full name, from [`list_name`](wardmesh_analysis::cmms::import::list_name).
+    /// The list's full name, from [`list_name`](wardmesh_inventory::cmms::import::list_name).
     pub list: String,
     /// Rows in the result.
     pub max_rows: usize,

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use wardmesh_analysis::cmms::units::Units;
-use wardmesh_analysis::exposures::{Survey, Surveyor};
 use wardmesh_domain::state::State;
+use wardmesh_inventory::cmms::units::Units;
+use wardmesh_vulnerabilities::exposures::{Survey, Surveyor};
 
 use super::assessment::Assessment;
 use super::derived::{Dated, Pin, Recipe, Version, scope_key};
@@ -60,7 +60,7 @@ impl Recipe for SurveyFor {
         };
         for (_, unit) in listed(&self.units.value, principal) {
             if !unit.is_at_retired_site && !unit.device.is_some_and(is_seen) {
-                surveyor.look_unseen(tenant, classes.unseen(unit, &assessor.catalogue));
+                surveyor.look_unseen(tenant, assessor.catalogue.unseen(unit, &classes));
             }
         }
         Ok(Arc::new(surveyor.finish()))

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use wardmesh_analysis::search::{Filter, Overlap, Selection};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::work::{Origin, Progress};
@@ -12,6 +11,7 @@ use wardmesh_domain::state::inventory::profile::Category;
 
 use super::view::Pinned;
 use super::{aside, device_filter, work};
+use crate::device_search::{Filter, Overlap, Selection};
 use crate::lists::FindingQuery;
 use crate::requester::Requester;
 use crate::{Error, QueryApi};

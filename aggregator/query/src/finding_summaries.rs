@@ -6,9 +6,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use wardmesh_analysis::findings::{FindingFacts, has_parts};
 use wardmesh_common::id::{DeviceId, FindingId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_detection::findings::{FindingFacts, has_parts};
 use wardmesh_domain::correlate::CAMPAIGN;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::findings::Finding;

@@ -2,21 +2,22 @@
 
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::classify::{ImportedPack, Knowledge};
+use wardmesh_detection::indicators::IndicatorList;
+use wardmesh_detection::remote_access::window::Window;
 use wardmesh_domain::state::resources::segmentation::{Peer, Ports, Protocol};
 use wardmesh_domain::state::vulnerabilities::sboms::Model;
+use wardmesh_files::Choices;
+use wardmesh_inventory::classify::{ImportedPack, Knowledge};
+use wardmesh_inventory::networks::addresses::Addresses;
+use wardmesh_inventory::{cmms, networks, oui_registry};
+use wardmesh_vulnerabilities::advisories::records::archive::{Item, Walker, spool_in_memory};
+use wardmesh_vulnerabilities::advisories::records::products::Collected;
+use wardmesh_vulnerabilities::advisories::resemblance::Terms;
+use wardmesh_vulnerabilities::advisories::scheme::Scheme;
+use wardmesh_vulnerabilities::{advisories, feeds, recalls, sbom};
 
-use super::advisories::records::archive::{Item, Walker, spool_in_memory};
-use super::advisories::records::products::Collected;
-use super::advisories::resemblance::Terms;
-use super::advisories::scheme::Scheme;
-use super::files::{self, Choices};
-use super::indicators::IndicatorList;
-use super::lists::{Cell, Context};
-use super::networks::addresses::Addresses;
-use super::remote_access::window::Window;
-use super::search::{DEVICES, Order};
-use super::{advisories, cmms, feeds, networks, oui_registry, recalls, sbom, segmentation};
+use super::device_search::{DEVICES, Order};
+use super::lists::language::{Cell, Context};
 
 /// CSV and workbooks, as equipment, subnet, lease, port, link and MAC registry lists.
 pub fn tables(bytes: &[u8]) -> bool {
@@ -36,7 +37,8 @@ pub fn tables(bytes: &[u8]) -> bool {
         | Addresses::read(bytes, &choices, site, Timestamp::EPOCH, 8).is_ok()
         | networks::ports::Ports::read(bytes, Some("switch")).is_ok()
         | oui_registry::read(bytes, &choices).is_ok()
-        | super::exposures::read_links(bytes, true, &|_, _| Ok(Model::default())).is_ok()
+        | wardmesh_vulnerabilities::exposures::read_links(bytes, true, &|_, _| Ok(Model::default()))
+            .is_ok()
 }
 
 /// CSAF, CVE records and their archives, KEV, EPSS, recalls, SBOMs, VEX, MUD and indicator lists.
@@ -46,14 +48,15 @@ pub fn documents(bytes: &[u8]) -> bool {
         | recalls::read(bytes).is_ok()
         | records(bytes)
         | sbom::read(bytes, Model::default()).is_ok()
-        | files::json(bytes).is_ok_and(|file| segmentation::mud::import(&file).is_ok())
+        | wardmesh_files::json(bytes)
+            .is_ok_and(|file| wardmesh_segmentation::mud::import(&file).is_ok())
         | indicators(bytes)
 }
 
 /// A file, a page of a feed, or one entry.
 fn indicators(bytes: &[u8]) -> bool {
-    let mut feed = super::indicators::feed::Feed::default();
-    feed.read(&files::json::<Vec<_>>(bytes).unwrap_or_default(), Timestamp::EPOCH);
+    let mut feed = wardmesh_detection::indicators::feed::Feed::default();
+    feed.read(&wardmesh_files::json::<Vec<_>>(bytes).unwrap_or_default(), Timestamp::EPOCH);
     feed.trim(Timestamp::EPOCH);
     let mut list = IndicatorList::default();
     let is_read = list.add_file(bytes).is_ok();
@@ -79,7 +82,7 @@ fn records(bytes: &[u8]) -> bool {
 
 /// The CSV and XML reports of vulnerability scanners.
 pub fn scans(bytes: &[u8]) -> bool {
-    crate::scans::read(bytes, Timestamp::EPOCH).is_ok()
+    wardmesh_vulnerabilities::scans::read(bytes, Timestamp::EPOCH).is_ok()
 }
 
 /// Fingerprint packs, in TOML and in recog's XML.
@@ -111,9 +114,9 @@ pub fn phrases(bytes: &[u8]) -> bool {
     std::hint::black_box(Terms::read("", text).resemblance(&Terms::read("", version)));
     range.first_unaffected(Some(version)).is_some()
         | advisories::identifier::Identifier::read(text).is_some()
-        | super::exposures::names_software(text)
-        | super::exposures::read_product(text).is_ok()
-        | super::local_time::parse(text).is_some()
+        | wardmesh_vulnerabilities::exposures::names_software(text)
+        | wardmesh_vulnerabilities::exposures::read_product(text).is_ok()
+        | wardmesh_inventory::local_time::parse(text).is_some()
         | text.parse::<wardmesh_domain::documents::Addresses>().is_ok()
         | text.parse::<Window>().is_ok()
         | text.parse::<Order>().is_ok()

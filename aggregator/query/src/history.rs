@@ -4,17 +4,16 @@
 use std::sync::Arc;
 
 use serde::Serialize;
-use wardmesh_analysis::hunts::end_of;
 use wardmesh_connectors::clickhouse::coverage::{self, Cause, Missing};
 use wardmesh_connectors::clickhouse::{KeyFilter, Recall, Recalled};
+use wardmesh_detection::hunts::end_of;
 use wardmesh_store::{EventQuery, EventRef, Store, StoredEvent};
 
 use super::aside;
-use crate::ToSchema;
 use crate::access::principal::Principal;
 use crate::consistency::RETRY;
 use crate::format::{time, time_of};
-use crate::{Error, ErrorKind, QueryApi};
+use crate::{Error, ErrorKind, QueryApi, ToSchema};
 
 /// A period from which events may be missing.
 #[derive(Clone, Debug, Serialize, ToSchema)]

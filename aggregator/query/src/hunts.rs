@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tokio::sync::OwnedSemaphorePermit;
-use wardmesh_analysis::hunts::Scan;
 use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::clickhouse::coverage::Cause;
 use wardmesh_connectors::clickhouse::{KeyFilter, Recalled};
+use wardmesh_detection::hunts::Scan;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::detection::hunts::Search;
 use wardmesh_domain::state::intents::{Decision, Intent};

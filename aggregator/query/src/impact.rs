@@ -1,30 +1,31 @@
 //! Finds the medical devices that would lose a server, switch or access point, and their use at that time.
 
-use super::requester::Requester;
-use crate::ToSchema;
-use crate::access::principal::Principal;
-use crate::aside;
-use crate::data_gaps::{PeriodWithoutData, in_words};
-use crate::format::time;
-use crate::utilisation::{NamedUnit, QuietWindow, Unit, rounded, windows};
-use crate::view::View;
-use crate::{Error, ErrorKind, QueryApi};
-use serde::Serialize;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
-use wardmesh_analysis::flows::dependents::{Dependents, has_history};
-use wardmesh_analysis::search::{Attribute, Filter, Search, Test, UNKNOWN};
-use wardmesh_analysis::summary::display_name;
-use wardmesh_analysis::utilisation::{BEDSIDE, Calendar, DAYS, Load, Signal, WEEK_HOURS};
-use wardmesh_analysis::utilisation::{Slot, is_observed_enough};
+
+use serde::Serialize;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::classify::{Category, Knowledge};
-use wardmesh_domain::profiling::explain;
 use wardmesh_domain::state::inventory::attachments::Attachment;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_inventory::classify::{Category, Knowledge};
+use wardmesh_inventory::flows::dependents::{Dependents, has_history};
+use wardmesh_inventory::profiling::explain;
+use wardmesh_inventory::summary::display_name;
+use wardmesh_inventory::utilisation::{
+    BEDSIDE, Calendar, DAYS, Load, Signal, Slot, WEEK_HOURS, is_observed_enough,
+};
 use wardmesh_store::rollups::Query;
+
+use super::requester::Requester;
+use crate::access::principal::Principal;
+use crate::data_gaps::{PeriodWithoutData, in_words};
+use crate::device_search::{Attribute, Filter, Search, Test, UNKNOWN};
+use crate::format::time;
+use crate::utilisation::{NamedUnit, QuietWindow, Unit, rounded, windows};
+use crate::view::View;
+use crate::{Error, ErrorKind, QueryApi, ToSchema, aside};
 
 const LISTED_MAX: usize = 5_000;
 

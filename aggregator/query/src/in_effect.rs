@@ -5,10 +5,9 @@
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::{Criticality, Field, Lifecycle};
 use wardmesh_domain::state::inventory::unseen::is_stand_in;
-
-use crate::cmms::service::{Absence, IN_SERVICE, LEAVING, OUT_OF_SERVICE};
-use crate::exposures;
-use crate::summary::built_in;
+use wardmesh_inventory::cmms::service::{Absence, IN_SERVICE, LEAVING, OUT_OF_SERVICE};
+use wardmesh_inventory::summary::built_in;
+use wardmesh_vulnerabilities::exposures;
 
 const PLANNED: &str = "planned";
 const RETIRED: &str = "retired";

@@ -6,15 +6,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use parking_lot::{Mutex, RwLock};
-use wardmesh_analysis::cmms::units::{ModelClasses, Units};
-use wardmesh_analysis::search::{Index, Scope, Scores, Search};
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::profiling::Compiled;
 use wardmesh_domain::state::State;
+use wardmesh_inventory::cmms::units::{ModelClasses, Units};
+use wardmesh_inventory::profiling::Compiled;
 
 use super::derived::{Dated, Need, Pin, Recipe, Version};
 use super::requester::{Requester, Stamp};
 use crate::access::principal::Principal;
+use crate::device_search::{Index, Scope, Scores, Search};
 use crate::{Error, ErrorKind, QueryApi};
 
 mod stand_ins;

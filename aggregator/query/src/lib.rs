@@ -37,7 +37,7 @@
 //!
 //! # Lists
 //!
-//! Each kind of row has one table of fields. `wardmesh_analysis::lists` filters, groups and sorts any such table, and `lists.rs` gathers
+//! Each kind of row has one table of fields. `crate::lists::language` filters, groups and sorts any such table, and `lists.rs` gathers
 //! a caller's rows and words the answer. The console, the CLI, exports and mail only draw that answer.
 //! Devices are read from the inventory, which tests each distinct value once; other rows reach it through fields such as `server.class`.
 //!
@@ -72,6 +72,7 @@ pub mod denials;
 pub mod derived;
 pub mod device_filter;
 pub mod device_row;
+pub mod device_search;
 pub mod equipment_import;
 mod error;
 pub mod events;
@@ -81,9 +82,12 @@ pub mod figures;
 pub mod finding_summaries;
 pub mod follow_up;
 pub mod format;
+#[cfg(any(test, feature = "testkit"))]
+pub mod fuzzing;
 pub mod history;
 pub mod hunts;
 pub mod impact;
+pub mod in_effect;
 mod inventory;
 pub mod invitations;
 pub mod known;
@@ -100,6 +104,7 @@ pub mod people;
 pub mod policy_changes;
 pub mod products;
 pub mod propose;
+pub mod questions;
 pub mod requester;
 pub mod risk_trend;
 pub mod rollouts;
@@ -137,7 +142,7 @@ use wardmesh_common::quota::Shares;
 use wardmesh_describe as _;
 #[cfg(not(feature = "testkit"))]
 use wardmesh_describe::ToSchema;
-use wardmesh_domain::profiling::Library;
+use wardmesh_inventory::profiling::Library;
 
 pub use error::{Error, ErrorKind, Fault};
 

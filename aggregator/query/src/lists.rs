@@ -9,11 +9,11 @@
 use std::cell::Cell;
 
 use futures::future::BoxFuture;
-use wardmesh_analysis::lists::Schema;
-use wardmesh_analysis::search::{DEVICES, Filter, Search};
 use wardmesh_common::wording::counted;
 use wardmesh_domain::state::detection::views::Listing;
 
+use crate::device_search::{DEVICES, Filter, Search};
+use crate::lists::language::Schema;
 use crate::requester::Requester;
 use crate::view::Pinned;
 use crate::{Error, QueryApi, aside, device_filter};
@@ -24,6 +24,7 @@ mod detection_rules;
 mod exposures;
 mod finding_query;
 mod findings;
+pub mod language;
 mod names;
 mod people;
 mod policy_rules;

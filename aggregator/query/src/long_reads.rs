@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
-use wardmesh_analysis::behaviours::coverage::Seen;
 use wardmesh_common::id::SiteId;
+use wardmesh_detection::behaviours::coverage::Seen;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::inventory::devices::Device;
 

@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 
 use data_encoding::HEXLOWER;
-use wardmesh_analysis::questions::Question;
-use wardmesh_analysis::questions::look_alikes::{self, IGNORE, MIXED};
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{FleetAnswer, LOOK_ALIKES_MAX, LookAlike, Ruling};
-use wardmesh_domain::look_alikes::Wording;
 use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::resources::documents::{ABSENT, Change};
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::look_alikes::Wording;
 
 use crate::access::hash;
+use crate::questions::Question;
+use crate::questions::look_alikes::{self, IGNORE, MIXED};
 use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi};
 

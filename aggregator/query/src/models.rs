@@ -1,18 +1,20 @@
 //! Reviews a model: its units, advisories, recalls and SBOMs, whether or not the hospital owns it.
 
-use super::requester::Requester;
-use crate::ToSchema;
-use crate::format::cvss;
-use crate::{Error, QueryApi};
-use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
-use wardmesh_analysis::exposures::{Equipment, Matcher, Standing, Unseen};
-use wardmesh_analysis::feeds::freshness::iso_date;
-use wardmesh_analysis::search::{Attribute, Filter, Test};
+
+use serde::Serialize;
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::inventory::assets::Listed;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::unseen;
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_inventory::local_time::iso_date;
+use wardmesh_vulnerabilities::exposures::{Equipment, Matcher, Standing};
+
+use super::requester::Requester;
+use crate::device_search::{Attribute, Filter, Test};
+use crate::format::cvss;
+use crate::{Error, QueryApi, ToSchema};
 
 /// The most urgent advisories that an answer lists.
 const ADVISORIES_MAX: usize = 200;
@@ -129,7 +131,7 @@ impl ModelReview {
         &mut self,
         advisories: &mut BTreeMap<u32, ModelAdvisory>,
         firmware: &str,
-        assessed: &wardmesh_analysis::exposures::Assessed<'_>,
+        assessed: &wardmesh_vulnerabilities::exposures::Assessed<'_>,
     ) {
         self.versions.insert(firmware.to_owned());
         self.recalls.extend(assessed.recalls().map(|recall| recall.id.clone()));
@@ -190,7 +192,7 @@ pub async fn review(
         found.show(&samples, |_, device, risk| {
             review.add(
                 &mut advisories,
-                &wardmesh_analysis::work::assessed_firmware(device),
+                &crate::work::progress::assessed_firmware(device),
                 risk.assessed,
             );
             review.limits.extend(risk.assessed.limits(current));

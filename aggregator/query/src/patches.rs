@@ -1,13 +1,13 @@
 //! Drafts a virtual patch from an advisory and the recorded traffic of the devices that it affects.
 
-use wardmesh_analysis::exposures::{Catalogue, Matcher};
-use wardmesh_analysis::segmentation::diff::warn_of_changes;
-use wardmesh_analysis::segmentation::mitigation::{Flaw, flaws};
-use wardmesh_analysis::segmentation::patch::{self, Restriction};
-use wardmesh_analysis::segmentation::ruleset::Ruleset;
-use wardmesh_analysis::segmentation::site::Site;
-use wardmesh_analysis::segmentation::traffic::History;
 use wardmesh_domain::state::resources::segmentation::{Draft, Resolution};
+use wardmesh_segmentation::diff::warn_of_changes;
+use wardmesh_segmentation::mitigation::{Flaw, flaws};
+use wardmesh_segmentation::patch::{self, Restriction};
+use wardmesh_segmentation::ruleset::Ruleset;
+use wardmesh_segmentation::site::Site;
+use wardmesh_segmentation::traffic::History;
+use wardmesh_vulnerabilities::exposures::{Catalogue, Matcher};
 
 use crate::requester::Requester;
 use crate::segmentation::{Extent, refusal};

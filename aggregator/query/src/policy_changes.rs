@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wardmesh_analysis::segmentation::ipv6::Cover;
-use wardmesh_analysis::segmentation::resolve::resolve;
-use wardmesh_analysis::segmentation::review::Review;
-use wardmesh_analysis::segmentation::traffic::History;
-use wardmesh_analysis::segmentation::{allow, answers, blocked};
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::documents::NeedAnswers;
 use wardmesh_domain::state::detection::alerts::Facts;
 use wardmesh_domain::state::resources::documents::Change;
 use wardmesh_domain::state::resources::segmentation::{Draft, Revision, Step};
+use wardmesh_segmentation::ipv6::Cover;
+use wardmesh_segmentation::resolve::resolve;
+use wardmesh_segmentation::review::Review;
+use wardmesh_segmentation::traffic::History;
+use wardmesh_segmentation::{allow, answers, blocked};
 
 use crate::consistency::WAIT_DEFAULT;
 use crate::propose::decided;

@@ -3,19 +3,19 @@
 use std::collections::BTreeSet;
 
 use serde::Serialize;
-use wardmesh_analysis::exposures::{
-    Assessed, Decision, Equipment, Identity, Matcher, Offer, Relation,
-};
-use wardmesh_analysis::questions::Question;
-use wardmesh_analysis::questions::products::{ModelQuestions, description};
-use wardmesh_analysis::search::{Attribute, Filter, Test};
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::resources::documents::CHANGES_MAX;
+use wardmesh_vulnerabilities::exposures::{
+    Assessed, Decision, Equipment, Identity, Matcher, Offer, Relation,
+};
 
 use super::models::Named;
 use super::requester::Requester;
+use crate::device_search::{Attribute, Filter, Test};
 use crate::equipment_import::commit;
 use crate::format::time;
+use crate::questions::Question;
+use crate::questions::products::{ModelQuestions, description};
 use crate::{Error, QueryApi, ToSchema, aside};
 
 /// The flaws that a candidate names.

@@ -12,8 +12,7 @@ use std::collections::BTreeMap;
 
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::state::inventory::evidence::Field;
-
-use crate::segmentation::site::Site;
+use wardmesh_segmentation::site::Site;
 
 pub mod administration;
 mod doubts;

@@ -6,8 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use wardmesh_analysis::exposures::Catalogue;
-use wardmesh_analysis::risk::tally;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::work::{Progress, Unit};
@@ -17,13 +15,14 @@ use wardmesh_domain::state::resources::risk_history::{Measurement, RiskTally};
 use wardmesh_domain::state::resources::site_rates::SiteCounts;
 use wardmesh_domain::state::sensing::sites::Site;
 use wardmesh_domain::state::{State, Stored};
+use wardmesh_vulnerabilities::exposures::Catalogue;
+use wardmesh_vulnerabilities::risk::tally;
 
 use super::aside;
 use super::requester::Requester;
 use super::view::View;
 use crate::access::principal::Principal;
-use crate::long_reads::device_within;
-use crate::long_reads::visible_devices;
+use crate::long_reads::{device_within, visible_devices};
 use crate::{Error, QueryApi};
 
 /// Measures and commits the risk of each tenant that has no measurement in this clock hour, and the figures of a day that has ended.

@@ -3,9 +3,6 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use wardmesh_analysis::segmentation::networks::covers_nothing;
-use wardmesh_analysis::segmentation::resolve::{refreshed, unbound};
-use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::documents::{
     CorrectedExport, EarlierApproval, Kind, NeedAnswers, RuleCheck, RuleCoverage, RuleMonitoring,
@@ -16,6 +13,9 @@ use wardmesh_domain::state::resources::documents::{BODY_BYTES_MAX, Change};
 use wardmesh_domain::state::resources::segmentation::{
     Approval, Approve, Resolution, Revision, Rollout, SoleApproval, Step,
 };
+use wardmesh_segmentation::networks::covers_nothing;
+use wardmesh_segmentation::resolve::{refreshed, unbound};
+use wardmesh_segmentation::site::Site;
 
 use crate::consent::{Consent, Risk};
 use crate::consistency::WAIT_DEFAULT;

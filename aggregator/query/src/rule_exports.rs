@@ -3,24 +3,22 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use wardmesh_analysis::exposures::Catalogue;
-use wardmesh_analysis::rulesets::{Export, Format, Options, combined};
-use wardmesh_analysis::segmentation::ipv6::{drop_prefixes, uncovered};
-use wardmesh_analysis::segmentation::level::Level;
-use wardmesh_analysis::segmentation::resolve::{
-    left_out, new_central_stations, refreshed, resolve,
-};
-use wardmesh_analysis::segmentation::ruleset::Ruleset;
-use wardmesh_analysis::segmentation::selection::Selection;
-use wardmesh_analysis::segmentation::simulate::simulated_igmp;
-use wardmesh_analysis::segmentation::site::Site;
-use wardmesh_analysis::segmentation::traffic::History;
-use wardmesh_analysis::segmentation::{networks, stamp};
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::resources::segmentation::{
     Approval, Draft, Prefix, Resolution, Revision,
 };
+use wardmesh_segmentation::ipv6::{drop_prefixes, uncovered};
+use wardmesh_segmentation::level::Level;
+use wardmesh_segmentation::resolve::{left_out, new_central_stations, refreshed, resolve};
+use wardmesh_segmentation::ruleset::Ruleset;
+use wardmesh_segmentation::rulesets::{Export, Format, Options, combined};
+use wardmesh_segmentation::selection::Selection;
+use wardmesh_segmentation::simulate::simulated_igmp;
+use wardmesh_segmentation::site::Site;
+use wardmesh_segmentation::traffic::History;
+use wardmesh_segmentation::{networks, stamp};
+use wardmesh_vulnerabilities::exposures::Catalogue;
 
 use crate::format::time;
 use crate::patches::flaws_of;

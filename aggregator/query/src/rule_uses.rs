@@ -2,12 +2,12 @@
 
 use std::sync::{Arc, OnceLock};
 
-use wardmesh_analysis::segmentation::rule_uses::{Candidates, Usage, candidates};
-use wardmesh_analysis::segmentation::site::Site;
-use wardmesh_analysis::segmentation::traffic::Traffic;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::resources::segmentation::Revision;
+use wardmesh_segmentation::rule_uses::{Candidates, Usage, candidates};
+use wardmesh_segmentation::site::Site;
+use wardmesh_segmentation::traffic::Traffic;
 use wardmesh_store::rollups::Query;
 
 use crate::access::principal::Principal;

@@ -1,18 +1,18 @@
 //! Delivers a saved view, within the sites of both its owner and its sink.
 
 use futures::future::BoxFuture;
-use wardmesh_analysis::lists::ROW;
-use wardmesh_analysis::utilisation::Calendar;
 use wardmesh_common::id::{DeviceId, MintedId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
 use wardmesh_domain::documents::{LastSignIn, PROVIDER_PREFIX};
 use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::notices::ROW;
 use wardmesh_domain::state::detection::notices::{Notice, Occasion};
 use wardmesh_domain::state::detection::sinks::Topic;
 use wardmesh_domain::state::detection::views::{Delivery, Listing, SavedView};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::credentials::Role;
+use wardmesh_inventory::utilisation::Calendar;
 
 use super::requester::Requester;
 use crate::access::principal::Principal;

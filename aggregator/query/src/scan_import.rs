@@ -5,9 +5,6 @@ use std::io::Read;
 use std::time::Instant;
 
 use serde::Serialize;
-use wardmesh_analysis::cmms::matching::Known;
-use wardmesh_analysis::cmms::units::Units;
-use wardmesh_analysis::scans::{self, Inventory, Plan, Report, Scanner, WAITING_DAYS};
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{Kind, WaitingHosts};
@@ -15,17 +12,19 @@ use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::documents::Batch;
 use wardmesh_domain::state::sensing::sites::Site;
+use wardmesh_inventory::cmms::matching::Known;
+use wardmesh_inventory::cmms::units::Units;
+use wardmesh_inventory::scanner_exports::Scanner;
+use wardmesh_vulnerabilities::scans::{self, Inventory, Plan, Report, WAITING_DAYS};
 
 use super::equipment_import::commit;
 use super::requester::Requester;
-use crate::ToSchema;
 use crate::access::principal::Principal;
-use crate::aside;
 use crate::backend::Consistency;
 use crate::consistency::WAIT_DEFAULT;
 use crate::long_reads::visible_devices;
 use crate::propose::decided;
-use crate::{Error, ErrorKind, QueryApi};
+use crate::{Error, ErrorKind, QueryApi, ToSchema, aside};
 
 /// Hosts without a device that the remarks name.
 const UNMATCHED_MAX: usize = 100;

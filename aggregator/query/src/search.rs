@@ -6,19 +6,19 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::RwLockReadGuard;
-use wardmesh_analysis::cmms::units::{ListedUnit, ModelClasses, Units};
-use wardmesh_analysis::risk::{Assessor, OpenFindings, Risk};
-use wardmesh_analysis::search::{Filter, Index, Order, Position, Scope, Scores, Search};
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::unseen::is_stand_in;
+use wardmesh_inventory::cmms::units::{ListedUnit, ModelClasses, Units};
+use wardmesh_vulnerabilities::risk::{Assessor, OpenFindings, Risk};
 
 use super::aside;
 use super::inventory::{listed, row_of};
 use super::requester::Requester;
 use super::view::View;
 use crate::access::principal::Principal;
+use crate::device_search::{Filter, Index, Order, Position, Scope, Scores, Search};
 use crate::{Error, QueryApi};
 
 /// The state's lock is released after this time. Every log entry waits for all readers.

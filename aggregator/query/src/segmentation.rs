@@ -2,18 +2,16 @@
 
 use std::sync::Arc;
 
-use wardmesh_analysis::questions::{self, Question};
-use wardmesh_analysis::segmentation::block::Block;
-use wardmesh_analysis::segmentation::selection::Selection;
-use wardmesh_analysis::segmentation::site::Site;
-use wardmesh_analysis::segmentation::traffic::{History, Traffic};
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::INCIDENT;
 use wardmesh_domain::state::detection::findings::Finding;
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::resources::segmentation::Draft;
-use wardmesh_domain::state::resources::segmentation::{PolicyChange, Revision, Step};
+use wardmesh_domain::state::resources::segmentation::{Draft, PolicyChange, Revision, Step};
+use wardmesh_segmentation::block::Block;
+use wardmesh_segmentation::selection::Selection;
+use wardmesh_segmentation::site::Site;
+use wardmesh_segmentation::traffic::{History, Traffic};
 use wardmesh_store::rollups::Query;
 
 use super::aside;
@@ -22,6 +20,7 @@ use crate::consistency::WAIT_DEFAULT;
 use crate::data_gaps::PeriodWithoutData;
 use crate::parameters::moment_of;
 use crate::propose::{decided, reason};
+use crate::questions::{self, Question};
 use crate::requester::Requester;
 use crate::view::View;
 use crate::{Error, ErrorKind, QueryApi};

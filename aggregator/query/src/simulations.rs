@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use wardmesh_analysis::segmentation::ipv6::Cover;
-use wardmesh_analysis::segmentation::review::{Comparison, compare};
-use wardmesh_analysis::segmentation::selection::Selection;
-use wardmesh_analysis::segmentation::simulate::{Simulated, simulate};
-use wardmesh_analysis::segmentation::traffic::History;
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::resources::segmentation::{Revision, Step};
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_segmentation::ipv6::Cover;
+use wardmesh_segmentation::review::{Comparison, compare};
+use wardmesh_segmentation::selection::Selection;
+use wardmesh_segmentation::simulate::{Simulated, simulate};
+use wardmesh_segmentation::traffic::History;
 
 use crate::requester::Requester;
 use crate::segmentation::Extent;

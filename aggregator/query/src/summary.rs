@@ -1,14 +1,13 @@
 //! Refers to devices by name: summaries in responses, and identifiers in place of IDs in requests.
 
-use wardmesh_analysis::exposures::Unseen;
-use wardmesh_analysis::summary::DeviceSummary;
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_inventory::summary::DeviceSummary;
 
 use super::view::View;
-use crate::ToSchema;
 use crate::requester::Requester;
-use crate::{Error, ErrorKind, QueryApi};
+use crate::{Error, ErrorKind, QueryApi, ToSchema};
 
 /// Devices that the error for an ambiguous name lists.
 const CANDIDATES_MAX: usize = 5;

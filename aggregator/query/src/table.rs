@@ -1,10 +1,9 @@
 //! The column mappings and the report that all imports of tables share.
 
 use serde::Serialize;
-use wardmesh_analysis::files::{Choices, Layout};
+use wardmesh_files::{Choices, Layout};
 
-use crate::Error;
-use crate::ToSchema;
+use crate::{Error, ToSchema};
 
 /// Reads column mappings of the form `FIELD=HEADING`.
 pub fn choices<'a>(

@@ -9,28 +9,26 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
-use wardmesh_analysis::device_journal::DeviceJournal;
 use wardmesh_common::event::{Counter, Event};
 use wardmesh_common::id::{ClusterId, TenantId};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::wire::Lane;
-use wardmesh_domain::profiling::Profiler;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::{Action, Command};
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::testkit::{Fleet, at, from_ip, says, sensor, sighting, site};
+use wardmesh_inventory::device_journal::DeviceJournal;
+use wardmesh_inventory::profiling::Profiler;
+use wardmesh_inventory::testkit::apply_and_classify;
 use wardmesh_store::rollups::Rollups;
 use wardmesh_store::{EventPage, EventQuery, EventRef, StoredEvent};
 
 use crate::access::SignInSettings;
 use crate::access::oidc::Oidc;
 use crate::backend::{
-    Answered, Backup, ChangeFailure, ChangeFault, EventsError, MemberChange, MemberChanged,
-    MemberRole,
-};
-use crate::backend::{
-    Backend, Check, ClusterStatus, Consistency, Founded, Freshness, InitError, InitRequest, Member,
-    MemberStatus, ProposeError, ReadError, Reading,
+    Answered, Backend, Backup, ChangeFailure, ChangeFault, Check, ClusterStatus, Consistency,
+    EventsError, Founded, Freshness, InitError, InitRequest, Member, MemberChange, MemberChanged,
+    MemberRole, MemberStatus, ProposeError, ReadError, Reading,
 };
 
 pub const TOKEN: &str = "correct-horse";
@@ -66,7 +64,7 @@ pub struct Fake {
 
 /// Two sites with a sensor each; seven stations, one of which was at both.
 pub fn fake() -> Fake {
-    let mut fleet = Fleet { state: State::new(), now: at(86_400) };
+    let mut fleet = Fleet { step: apply_and_classify, state: State::new(), now: at(86_400) };
     let admin_token = Sha256::digest(TOKEN.as_bytes()).into();
     let (cluster, key) = (ClusterId([9; 16]), HashKey([7; 16]));
     fleet.apply(Action::Found { cluster, key, admin_token });

@@ -5,7 +5,6 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use serde::Serialize;
-use wardmesh_analysis::lists::{Type, key_of};
 use wardmesh_common::id::{FindingId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::tickets::Options;
@@ -15,9 +14,11 @@ use wardmesh_domain::state::detection::work::{Progress, Unit, WorkItem};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::connectors::{Connector, Settings};
 use wardmesh_domain::state::resources::documents::{ABSENT, Change};
+use wardmesh_inventory::keys::key_of;
 
 use crate::access::principal::Principal;
 use crate::format::time_of;
+use crate::lists::language::Type;
 use crate::lists::{ListQuery, Want, stored_terms};
 use crate::parameters::Parameters;
 use crate::requester::Requester;

@@ -3,14 +3,15 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use wardmesh_analysis::cmms::service::Absence;
-use wardmesh_analysis::cmms::units::{Inputs, ListedUnit, ModelClasses, Units};
-use wardmesh_analysis::exposures::{Catalogue, Equipment, Unseen};
 use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::inventory::cmms::Item;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::unseen;
+use wardmesh_inventory::cmms::service::Absence;
+use wardmesh_inventory::cmms::units::{Inputs, ListedUnit, ModelClasses, Units};
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_vulnerabilities::exposures::{Catalogue, Equipment};
 
 use crate::access::principal::Principal;
 use crate::derived::{Dated, Need, Pin, Recipe, Version};
@@ -103,7 +104,7 @@ impl QueryApi {
         id: DeviceId,
         unit: &ListedUnit,
     ) -> Option<AnyDevice> {
-        let unseen = classes.unseen(unit, products);
+        let unseen = products.unseen(unit, classes);
         let Unseen { list, key, site, listed, .. } = &unseen;
         let item = Item { list, key: key.into(), site: site.as_ref(), listed };
         let mut device = unseen::of(tenant, id, &item, products.class_of(listed))?;

@@ -1,11 +1,11 @@
 //! The list of shared addresses, and people's declarations about them.
 
-use wardmesh_analysis::summary::DeviceSummary;
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::documents::AddressUse;
 use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::resources::documents::Change;
-use wardmesh_domain::uses::{Addresses, Sign, Standing, Use, site_of};
+use wardmesh_inventory::summary::DeviceSummary;
+use wardmesh_inventory::uses::{Addresses, Sign, Standing, Use, site_of};
 
 use crate::requester::Requester;
 use crate::view::Pinned;

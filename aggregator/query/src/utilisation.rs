@@ -1,21 +1,20 @@
 //! Devices' hours of use, within the caller's tenant and sites.
 
 use serde::Serialize;
-use wardmesh_analysis::summary::display_name;
-use wardmesh_analysis::utilisation::{
+use wardmesh_common::id::DeviceId;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::summary::display_name;
+use wardmesh_inventory::utilisation::{
     Calendar, DAYS, Load, Signal, WEEK_HOURS, quietest, uses_tls,
 };
-use wardmesh_common::id::DeviceId;
-use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_store::rollups::{HourOfUse, UsageQuery};
 
 use super::traffic::rebuilding;
 use super::view::View;
-use crate::ToSchema;
 use crate::access::principal::Principal;
 use crate::consistency::RETRY;
-use crate::{Error, ErrorKind, QueryApi};
+use crate::{Error, ErrorKind, QueryApi, ToSchema};
 
 /// Device-hours in memory at once, at four bytes each.
 const HOURS_AT_ONCE: usize = 4 << 20;

@@ -6,11 +6,9 @@ use std::borrow::Cow;
 use std::cell::{Cell, OnceCell};
 use std::ops::Deref;
 
-use wardmesh_analysis::summary::is_called;
 use wardmesh_common::doctor::mirror::MirrorFault;
 use wardmesh_common::id::{ClusterId, DeviceId, SensorId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::profiling::Library;
 use wardmesh_domain::state::detection::disk_space::SpoolLoss;
 use wardmesh_domain::state::detection::retired_nodes::RetiredNode;
 use wardmesh_domain::state::detection::suppressions::Suppression;
@@ -25,6 +23,8 @@ use wardmesh_domain::state::vulnerabilities::advisories::Advisory;
 use wardmesh_domain::state::vulnerabilities::device_dispositions::Treatments;
 use wardmesh_domain::state::vulnerabilities::kev::Exploited;
 use wardmesh_domain::state::{Scoped, State, Stored};
+use wardmesh_inventory::profiling::Library;
+use wardmesh_inventory::summary::is_called;
 
 use crate::QueryApi;
 use crate::access::principal::Principal;
@@ -68,7 +68,7 @@ pub struct View<'a> {
     /// Listed devices that the leader had not classified yet.
     unanswered: Cell<usize>,
     /// The declared uses of addresses, read once for a list.
-    uses: OnceCell<wardmesh_domain::uses::Uses>,
+    uses: OnceCell<wardmesh_inventory::uses::Uses>,
 }
 
 /// A device on its way into a list.

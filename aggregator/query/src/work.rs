@@ -1,18 +1,17 @@
 //! Finds the units of a work item.
 
-use wardmesh_analysis::exposures::{Equipment, Selection, Standing};
-use wardmesh_analysis::search::{Attribute, Filter, Test};
-use wardmesh_analysis::work;
-use wardmesh_common::id::DeviceId;
-use wardmesh_common::id::SiteId;
+use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::state::detection::work::{Origin, Progress, Task, Unit, WorkItem};
+use wardmesh_vulnerabilities::exposures::{Equipment, Selection, Standing};
 
 use super::aside;
 use super::requester::Requester;
 use crate::access::principal::Principal;
+use crate::device_search::{Attribute, Filter, Test};
 use crate::{Error, QueryApi};
 
 mod change;
+pub mod progress;
 pub mod selection;
 mod timeliness;
 mod tracking;
@@ -30,7 +29,7 @@ impl QueryApi {
     ) -> Result<Vec<Unit>, Error> {
         let now = self.view_of(principal).at();
         let units = match task.origin {
-            Origin::Remedy if task.subject.starts_with(work::SELECTION_PREFIX) => Vec::new(),
+            Origin::Remedy if task.subject.starts_with(progress::SELECTION_PREFIX) => Vec::new(),
             Origin::Remedy => self.units_of_remedy(principal, task).await?,
             Origin::Finding => {
                 let finding = match task.subject.parse() {
@@ -44,7 +43,7 @@ impl QueryApi {
                     .filter_map(|id| view.device(*id));
                 devices
                     .filter(|device| device.is_counted())
-                    .map(|device| work::unit(Equipment::Seen(&device), now))
+                    .map(|device| progress::unit(Equipment::Seen(&device), now))
                     .collect()
             }
             Origin::Advisory | Origin::Recall => {
@@ -79,11 +78,11 @@ impl QueryApi {
                             .collect()
                     };
                     let unit = |id| match survey.unseen(id) {
-                        Some(unseen) => Some(work::unit(Equipment::Unseen(unseen), now)),
+                        Some(unseen) => Some(progress::unit(Equipment::Unseen(unseen), now)),
                         None => api
                             .view_of(&principal)
                             .device(id)
-                            .map(|device| work::unit(Equipment::Seen(&device), now)),
+                            .map(|device| progress::unit(Equipment::Seen(&device), now)),
                     };
                     ids.into_iter().filter_map(unit).collect::<Vec<_>>()
                 })
@@ -102,7 +101,7 @@ impl QueryApi {
         self.search(&Requester::new(principal.clone()), move |found| {
             let mut units = Vec::new();
             found.show(&found.index.select(&filter).ids(), |view, _, risk| {
-                units.push(work::unit(risk.assessed.equipment, view.at()))
+                units.push(progress::unit(risk.assessed.equipment, view.at()))
             });
             units
         })

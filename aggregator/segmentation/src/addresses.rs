@@ -7,7 +7,7 @@ use wardmesh_domain::state::resources::segmentation::{Family, Prefix};
 
 /// Inclusive ranges, sorted, that neither overlap nor touch.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct AddressSet(Vec<(Family, u128, u128)>);
+pub struct AddressSet(Vec<(Family, u128, u128)>);
 
 fn number(ip: IpAddr) -> u128 {
     match ip {

@@ -11,13 +11,13 @@ use wardmesh_domain::correlate::Severity;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Endpoint, Facts};
 use wardmesh_domain::state::resources::segmentation::{Family, Protocol, Revision};
 
-use super::deployed::Deployed;
-use super::interruption::{Call, Ground, Outcome, is_vital};
-use super::monitor::INTERRUPTION;
-use super::sample_of;
-use super::site::{Devices, Site};
-use super::traffic::Conversation;
+use crate::deployed::Deployed;
+use crate::interruption::{Call, Ground, Outcome, is_vital};
+use crate::monitor::INTERRUPTION;
 use crate::rulesets::rollback;
+use crate::sample_of;
+use crate::site::{Devices, Site};
+use crate::traffic::Conversation;
 
 /// The addresses in one member of a finding's details, which holds 1,000 bytes, and the number of such members.
 const PEERS_IN_DETAIL: usize = 23;

@@ -6,16 +6,16 @@ use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::detection::alerts::Facts;
 use wardmesh_domain::state::resources::segmentation::Draft;
 
-use super::blocked::{Verdict, groups};
-use super::deployed::Deployed;
-use super::grant::{self, ALLOWED, Amendment};
-use super::monitor::{INTERRUPTION, VIOLATED};
-use super::reach::Service;
-use super::resolve::resolve;
-use super::ruleset::Ruleset;
-use super::sample_of;
-use super::services::{keys, next_ports};
-use super::traffic::{Conversation, History};
+use crate::blocked::{Verdict, groups};
+use crate::deployed::Deployed;
+use crate::grant::{self, ALLOWED, Amendment};
+use crate::monitor::{INTERRUPTION, VIOLATED};
+use crate::reach::Service;
+use crate::resolve::resolve;
+use crate::ruleset::Ruleset;
+use crate::sample_of;
+use crate::services::{keys, next_ports};
+use crate::traffic::{Conversation, History};
 
 /// Whether findings of a rule are about traffic that a policy could allow.
 pub fn applies_to(rule: &str) -> bool {

@@ -8,16 +8,16 @@ use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Peer, Ports, Prefix, Resolution, Verdict,
 };
 
-use super::addresses::AddressSet;
-use super::grant::{self, ANSWER, ANSWER_NOTE, Amendment};
-use super::needs::{self, Assessed, Status};
-use super::reach::{Reach, Service};
-use super::review::Review;
-use super::roles::Derived;
-use super::sample_of;
-use super::site::Site;
-use super::traffic::{Conversation, History};
-use super::warnings::{Kind, Warning};
+use crate::addresses::AddressSet;
+use crate::grant::{self, ANSWER, ANSWER_NOTE, Amendment};
+use crate::needs::{self, Assessed, Status};
+use crate::reach::{Reach, Service};
+use crate::review::Review;
+use crate::roles::Derived;
+use crate::sample_of;
+use crate::site::Site;
+use crate::traffic::{Conversation, History};
+use crate::warnings::{Kind, Warning};
 
 /// The hosts or services that a question names.
 const NAMED_MAX: usize = 3;

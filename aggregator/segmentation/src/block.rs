@@ -12,14 +12,14 @@ use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Peer, Prefix, Target, Verdict,
 };
-use wardmesh_domain::uses::Use;
+use wardmesh_inventory::host_kinds::is_care_device;
+use wardmesh_inventory::identity::provisional::is_provisional;
+use wardmesh_inventory::uses::Use;
 
-use super::review::labelled;
-use super::sample_of;
-use super::site::{Devices, Site};
-use super::traffic::{Conversation, History};
-use crate::host_kinds::is_care_device;
-use crate::identity::provisional::is_provisional;
+use crate::review::labelled;
+use crate::sample_of;
+use crate::site::{Devices, Site};
+use crate::traffic::{Conversation, History};
 
 /// The dependent devices that a message names.
 const NAMED_MAX: usize = 20;

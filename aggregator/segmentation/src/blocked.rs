@@ -6,12 +6,12 @@ use std::net::IpAddr;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::resources::segmentation::{Direction, Prefix};
 
-use super::deployed::Deployed;
-use super::interruption::{Call, Outcome, unanswered};
-use super::reach::Service;
-use super::services::next_ports;
-use super::site::Devices;
-use super::traffic::{Conversation, History};
+use crate::deployed::Deployed;
+use crate::interruption::{Call, Outcome, unanswered};
+use crate::reach::Service;
+use crate::services::next_ports;
+use crate::site::Devices;
+use crate::traffic::{Conversation, History};
 
 /// The finding that a blocked call raises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

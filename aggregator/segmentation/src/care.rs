@@ -15,15 +15,17 @@ use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::inventory::standing::LASTING;
 use wardmesh_domain::state::resources::segmentation::{Direction, Prefix};
+use wardmesh_inventory::host_kinds::{
+    is_a, is_care_device, is_care_host, is_office_host, is_proxy,
+};
+use wardmesh_inventory::services::administration;
 use wardmesh_store::rollups::End;
 
-use super::addresses::AddressSet;
-use super::administration;
-use super::services::INFRASTRUCTURE;
-use super::site::{Devices, Host, Site};
-use super::survey::Survey;
-use super::traffic::{Conversation, History};
-use crate::host_kinds::{is_a, is_care_device, is_care_host, is_office_host, is_proxy};
+use crate::addresses::AddressSet;
+use crate::services::INFRASTRUCTURE;
+use crate::site::{Devices, Host, Site};
+use crate::survey::Survey;
+use crate::traffic::{Conversation, History};
 
 const CARE_ZONES: [&str; 2] = ["clinical", "server"];
 
@@ -207,19 +209,19 @@ fn is_care_subnet(parts: &[Part]) -> bool {
 }
 
 /// A subnet with hosts and without a zone.
-pub(crate) struct Unzoned<'a> {
-    pub(crate) prefix: Prefix,
+pub struct Unzoned<'a> {
+    pub prefix: Prefix,
     /// No list, DHCP server or router has given its length.
-    pub(crate) is_assumed: bool,
-    pub(crate) devices: Vec<&'a Device>,
+    pub is_assumed: bool,
+    pub devices: Vec<&'a Device>,
     /// The zone that its hosts suggest; empty if most of them have no class.
-    pub(crate) zone: &'static str,
+    pub zone: &'static str,
     /// It has a medical device or a clinical server.
-    pub(crate) has_care: bool,
+    pub has_care: bool,
 }
 
 /// The subnets that are left to the vote. One with only routers and switches needs no zone.
-pub(crate) fn unzoned(site: &Site) -> Vec<Unzoned<'_>> {
+pub fn unzoned(site: &Site) -> Vec<Unzoned<'_>> {
     let conduct = Conduct::of_inventory(site);
     let zoned = site.with_zone();
     let mut subnets = BTreeMap::<_, Vec<_>>::new();

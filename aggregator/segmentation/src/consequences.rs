@@ -8,13 +8,13 @@ use wardmesh_common::id::{DeviceId, FindingId};
 use wardmesh_domain::state::detection::alerts::Endpoint;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::segmentation::Draft;
+use wardmesh_inventory::host_kinds::{is_care_device, is_care_host};
+use wardmesh_inventory::summary::built_in;
 
-use super::block::Block;
-use super::services::INFRASTRUCTURE;
-use super::site::{Devices, Site};
-use super::traffic::History;
-use crate::host_kinds::{is_care_device, is_care_host};
-use crate::summary::built_in;
+use crate::block::Block;
+use crate::services::INFRASTRUCTURE;
+use crate::site::{Devices, Site};
+use crate::traffic::History;
 
 /// The hosts of one finding.
 pub struct Path {

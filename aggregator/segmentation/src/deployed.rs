@@ -9,16 +9,16 @@ use wardmesh_domain::state::State;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::resources::documents::Change;
 use wardmesh_domain::state::resources::segmentation::{Definition, Deployment, Revision, Rollout};
+use wardmesh_inventory::host_kinds::is_care_device;
 
-use super::ipv6::{self, Cover};
-use super::monitor::DOCUMENTS_VERSION;
-use super::networks;
-use super::resolve::protected;
-use super::ruleset::Ruleset;
-use super::selection::Selection;
-use super::site::{Devices, Site};
-use crate::host_kinds::is_care_device;
+use crate::ipv6::{self, Cover};
+use crate::monitor::DOCUMENTS_VERSION;
+use crate::networks;
+use crate::resolve::protected;
+use crate::ruleset::Ruleset;
 use crate::rulesets::Format;
+use crate::selection::Selection;
+use crate::site::{Devices, Site};
 
 pub struct Deployed {
     pub(super) policy: Arc<Revision>,

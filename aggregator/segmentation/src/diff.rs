@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use wardmesh_domain::state::resources::segmentation::Draft;
 
-use super::sample;
+use crate::sample;
 
 /// Everything that decides a verdict, one fact a line.
 fn lines(Draft { definition, target, .. }: &Draft) -> Vec<String> {

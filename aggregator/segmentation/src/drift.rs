@@ -8,20 +8,20 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::Severity;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
 use wardmesh_domain::state::resources::segmentation::{Direction, Drift, Peer, Protocol, Verdict};
+use wardmesh_inventory::host_kinds::is_dhcp_client;
 
-use super::alerts::{alert, with_flows};
-use super::deployed::Deployed;
-use super::ipv6::Cover;
-use super::mitigation::untrusted_exemptions;
-use super::monitor::{DRIFT, Ended, Report};
-use super::resolve::refreshed;
-use super::roles::Derived;
-use super::ruleset::Ruleset;
-use super::selection::is_equipment;
-use super::site::{Devices, Site};
-use super::traffic::{Conversation, History};
-use super::{networks, sample};
-use crate::host_kinds::is_dhcp_client;
+use crate::alerts::{alert, with_flows};
+use crate::deployed::Deployed;
+use crate::ipv6::Cover;
+use crate::mitigation::untrusted_exemptions;
+use crate::monitor::{DRIFT, Ended, Report};
+use crate::resolve::refreshed;
+use crate::roles::Derived;
+use crate::ruleset::Ruleset;
+use crate::selection::is_equipment;
+use crate::site::{Devices, Site};
+use crate::traffic::{Conversation, History};
+use crate::{networks, sample};
 
 /// Each cause of drift has a finding of its own.
 #[derive(Clone, Copy)]

@@ -9,10 +9,10 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::segmentation::{Direction, Protocol};
+use wardmesh_inventory::keys::natural_key;
 use wardmesh_store::rollups::{End, Row};
 
-use super::ruleset::Ruleset;
-use crate::search::natural_key;
+use crate::ruleset::Ruleset;
 
 /// A kind of connection that can be compared between sites.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

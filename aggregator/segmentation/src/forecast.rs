@@ -10,17 +10,16 @@ use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Peer, Protocol, Resolution, Verdict,
 };
 
-use super::answers::{internet_calls, moving_names};
-use super::learn::add_entries;
-use super::level::Level;
-use super::patch;
-use super::resolve::resolve;
-use super::roles::Derived;
-use super::ruleset::Ruleset;
-use super::services::EPHEMERAL;
-use super::traffic::span;
-use super::traffic::{Conversation, History};
-use super::warnings::{Kind, Warning};
+use crate::answers::{internet_calls, moving_names};
+use crate::learn::add_entries;
+use crate::level::Level;
+use crate::patch;
+use crate::resolve::resolve;
+use crate::roles::Derived;
+use crate::ruleset::Ruleset;
+use crate::services::EPHEMERAL;
+use crate::traffic::{Conversation, History, span};
+use crate::warnings::{Kind, Warning};
 
 #[derive(Clone, Debug, Default)]
 pub struct Forecast {

@@ -5,9 +5,9 @@ use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Entry, Peer, Ports, Prefix, Verdict,
 };
 
-use super::level::push_after_denials;
-use super::reach::Service;
-use super::services::EPHEMERAL;
+use crate::level::push_after_denials;
+use crate::reach::Service;
+use crate::services::EPHEMERAL;
 
 /// Begins the roles that answers add.
 pub(super) const ANSWER: &str = "answer-";

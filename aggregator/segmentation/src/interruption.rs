@@ -9,21 +9,21 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::resources::segmentation::{
     Deployment, Direction, Entry, Peer, Ports, Prefix, Protocol, Verdict,
 };
+use wardmesh_inventory::host_kinds::{is_care_host, is_office_host, is_proxy};
+use wardmesh_inventory::services::administration;
+use wardmesh_inventory::summary::built_in;
 
-use super::addresses::AddressSet;
-use super::administration;
-use super::deployed::Deployed;
-use super::ipv6::Cover;
-use super::needs::{self, Need, has_alarms};
-use super::outage;
-use super::roles::Derived;
-use super::ruleset::{addresses_of, effective_entries};
-use super::selection::may_be_equipment;
-use super::services::next_ports;
-use super::site::{Devices, Site};
-use super::traffic::{Conversation, History};
-use crate::host_kinds::{is_care_host, is_office_host, is_proxy};
-use crate::summary::built_in;
+use crate::addresses::AddressSet;
+use crate::deployed::Deployed;
+use crate::ipv6::Cover;
+use crate::needs::{self, Need, has_alarms};
+use crate::outage;
+use crate::roles::Derived;
+use crate::ruleset::{addresses_of, effective_entries};
+use crate::selection::may_be_equipment;
+use crate::services::next_ports;
+use crate::site::{Devices, Site};
+use crate::traffic::{Conversation, History};
 
 /// A peer that tries at most this many ports is not scanning, however many devices it calls.
 const OWN_PORTS_MAX: usize = 2;

@@ -9,10 +9,10 @@ use ipnet::IpNet;
 use wardmesh_common::net::MacAddress;
 use wardmesh_domain::state::resources::segmentation::{Peer, Prefix, Resolution};
 
-use super::addresses::AddressSet;
-use super::networks;
-use super::selection::Selection;
-use super::site::{Devices, Site};
+use crate::addresses::AddressSet;
+use crate::networks;
+use crate::selection::Selection;
+use crate::site::{Devices, Site};
 
 const fn key(first: u16, length: u8) -> Peer {
     let address = IpAddr::V6(Ipv6Addr::new(first, 0, 0, 0, 0, 0, 0, 0));
@@ -97,7 +97,7 @@ fn recorded(resolution: &Resolution) -> impl Iterator<Item = (Ipv6Addr, bool)> {
 }
 
 /// The MAC addresses of the devices, each with the interface identifier that follows from it.
-pub(crate) fn macs(resolution: &Resolution) -> Vec<(MacAddress, Ipv6Addr)> {
+pub fn macs(resolution: &Resolution) -> Vec<(MacAddress, Ipv6Addr)> {
     let current = recorded(resolution).filter(|(_, is_current)| *is_current);
     let both = current.map(|(address, _)| {
         let [.., a, b, c, _, _, d, e, f] = address.octets();

@@ -8,15 +8,14 @@ use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Peer, Ports, Prefix, Protocol, Support, Verdict,
 };
 
-use super::grant::keep_written;
-use super::level::Level;
-use super::networks::is_network_policy;
-use super::roles::Derived;
-use super::services::EPHEMERAL;
-use super::services::{Group, UNPRIVILEGED, services};
-use super::site::Devices;
-use super::traffic::{Conversation, History};
-use super::{sample, standbys};
+use crate::grant::keep_written;
+use crate::level::Level;
+use crate::networks::is_network_policy;
+use crate::roles::Derived;
+use crate::services::{EPHEMERAL, Group, UNPRIVILEGED, services};
+use crate::site::Devices;
+use crate::traffic::{Conversation, History};
+use crate::{sample, standbys};
 
 /// The first ports that embedded stacks give to their own connections.
 const FIRST_CLIENT_PORTS: Ports = Ports { first: 1_024, last: 1_432 };

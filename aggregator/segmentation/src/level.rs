@@ -10,10 +10,10 @@ use std::str::FromStr;
 use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Entry, Peer, Ports, Protocol, Verdict,
 };
+use wardmesh_inventory::services::administration::{self, is_ransomware_path, ransomware_paths};
 
-use super::administration::{self, is_ransomware_path, ransomware_paths};
-use super::networks;
-use super::roles::Derived;
+use crate::networks;
+use crate::roles::Derived;
 
 /// The traffic that a policy allows beside that from which it was learned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

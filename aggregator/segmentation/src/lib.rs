@@ -5,15 +5,13 @@
 //!                                                                       └─► reach ─► needs, answers, picture, warnings ─► simulate
 //! ```
 
-pub(crate) mod addresses;
-pub(crate) mod administration;
+pub mod addresses;
 mod alerts;
 pub mod allow;
 pub mod answers;
 pub mod block;
 pub mod blocked;
-mod call;
-pub(crate) mod care;
+pub mod care;
 pub mod consequences;
 pub mod deployed;
 pub mod diff;
@@ -35,7 +33,6 @@ mod outage;
 pub mod patch;
 pub mod picture;
 pub mod probes;
-pub(crate) mod protocols;
 pub mod reach;
 pub mod resolve;
 pub mod review;
@@ -43,6 +40,7 @@ mod roles;
 mod routing;
 pub mod rule_uses;
 pub mod ruleset;
+pub mod rulesets;
 pub mod selection;
 mod services;
 pub mod simulate;
@@ -56,8 +54,6 @@ mod tests;
 pub mod traffic;
 pub mod verdict;
 pub mod warnings;
-
-pub(crate) use call::Call;
 
 /// The first few items, and the number of the rest.
 fn sample(items: impl IntoIterator<Item = impl std::fmt::Display>) -> String {

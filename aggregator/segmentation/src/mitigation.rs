@@ -6,13 +6,13 @@ use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Entry, Peer, Ports, Prefix, Protocol, Resolution, Verdict,
 };
+use wardmesh_inventory::words::mentions;
+use wardmesh_vulnerabilities::exposures::{Advised, Vector};
 
-use super::patch::{SERVICES, reviewed};
-use super::ruleset::{DO_NOT_BLOCK, Ruleset};
-use super::sample;
-use super::site::Site;
-use crate::advisories::words::mentions;
-use crate::exposures::{Advised, Vector};
+use crate::patch::{SERVICES, reviewed};
+use crate::ruleset::{DO_NOT_BLOCK, Ruleset};
+use crate::sample;
+use crate::site::Site;
 
 /// The host bits of the largest exempt prefix whose hosts a person can be expected to know.
 const TRUSTED_HOST_BITS_MAX: u8 = 4;

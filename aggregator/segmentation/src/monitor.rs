@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_detection::findings::traffic;
 use wardmesh_domain::correlate::Severity;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
@@ -15,18 +16,17 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::resources::documents::Change;
 use wardmesh_domain::state::resources::segmentation::{Drift, Prefix, Protocol, Revision};
 
-use super::alerts::{alert, interruption, with_flows};
-use super::deployed::Deployed;
-use super::drift::Cause;
-use super::interruption::{Call, Ground, Outcome, unanswered};
-use super::level::Level;
-use super::resolve::resolve;
-use super::roles::Derived;
-use super::ruleset::Ruleset;
-use super::selection::Selection;
-use super::site::{Devices, Site};
-use super::traffic::{Conversation, Flow, History, Traffic};
-use crate::findings::traffic;
+use crate::alerts::{alert, interruption, with_flows};
+use crate::deployed::Deployed;
+use crate::drift::Cause;
+use crate::interruption::{Call, Ground, Outcome, unanswered};
+use crate::level::Level;
+use crate::resolve::resolve;
+use crate::roles::Derived;
+use crate::ruleset::Ruleset;
+use crate::selection::Selection;
+use crate::site::{Devices, Site};
+use crate::traffic::{Conversation, Flow, History, Traffic};
 
 pub(super) const VIOLATED: &str = "policy-violated";
 pub(super) const DRIFT: &str = "policy-drift";

@@ -1,75 +1,44 @@
-//! The traffic that a class may need although its history lacks it, as `knowledge/needs.toml` lists it.
+//! Whether a policy passes the traffic that its classes may need, although their history lacks it.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
+use std::ops::Deref;
 use std::sync::LazyLock;
 
 use serde::Deserialize;
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::segmentation::{
     Direction, Family, MULTICAST_GROUPS, Peer, Ports, Prefix, Protocol, Resolution,
 };
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::host_kinds::{is_a, is_care_host};
+use wardmesh_inventory::services::call::Call;
+use wardmesh_inventory::services::needs::{ClassNeed, OtherEnd, class_needs};
+use wardmesh_inventory::summary::built_in;
 use wardmesh_store::rollups::End;
 
-use super::Call;
-use super::addresses::AddressSet;
-use super::grant::ANSWER;
-use super::reach::{Reach, Service, Subject};
-use super::roles::Derived;
-use super::services::is_group;
-use super::standbys::served;
-use super::traffic::{Conversation, History};
-use super::warnings::{Kind, Warning};
-use crate::host_kinds::{is_a, is_care_host};
-use crate::summary::built_in;
+use crate::addresses::AddressSet;
+use crate::grant::ANSWER;
+use crate::reach::{Reach, Service, Subject};
+use crate::roles::Derived;
+use crate::services::is_group;
+use crate::standbys::served;
+use crate::traffic::{Conversation, History};
+use crate::warnings::{Kind, Warning};
 
-static KNOWN: LazyLock<Vec<Need>> = LazyLock::new(|| {
-    #[derive(Deserialize)]
-    struct File {
-        need: Vec<Need>,
+static KNOWN: LazyLock<Vec<Need>> = LazyLock::new(|| class_needs().iter().map(Need).collect());
+
+/// A class's need, as a question about a policy.
+#[derive(Debug)]
+pub struct Need(&'static ClassNeed);
+
+impl Deref for Need {
+    type Target = ClassNeed;
+
+    fn deref(&self) -> &ClassNeed {
+        self.0
     }
-    // The tests of the levels fail if the file is invalid.
-    toml::from_str(include_str!("../../../knowledge/needs.toml"))
-        .map(|file: File| file.need)
-        .unwrap_or_default()
-});
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Need {
-    pub name: String,
-    pub question: String,
-    /// The traffic that is blocked while it is open.
-    pub blocked: String,
-    pub source: String,
-    #[serde(default)]
-    classes: Vec<String>,
-    requires: Option<String>,
-    peer: OtherEnd,
-    direction: Direction,
-    #[serde(default)]
-    both_ways: bool,
-    #[serde(default)]
-    applications: Vec<String>,
-    #[serde(default)]
-    ports: Vec<u16>,
-    #[serde(default)]
-    opens: Vec<Ports>,
-    message: Option<String>,
-    #[serde(default)]
-    further: bool,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum OtherEnd {
-    Care,
-    OwnServer,
-    Printer,
-    Group,
-    Elsewhere,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -106,35 +75,6 @@ pub fn find(name: &str) -> Option<&'static Need> {
     KNOWN.iter().find(|need| need.name == name)
 }
 
-/// The other end of a device's call.
-pub(crate) struct Counterpart<'a> {
-    pub(crate) device: &'a Device,
-    pub(crate) is_care: bool,
-    pub(crate) is_own_server: bool,
-}
-
-/// Whether a device's class needs a call with such a host. A need that any host could meet does not count.
-pub(crate) fn has(
-    device: &Device,
-    direction: Direction,
-    call: Call<'_>,
-    other: &Counterpart<'_>,
-) -> bool {
-    KNOWN.iter().any(|need| {
-        let is_peer = match need.peer {
-            OtherEnd::Care => other.is_care,
-            OtherEnd::OwnServer => other.is_own_server,
-            OtherEnd::Printer => is_a(other.device, "printer"),
-            OtherEnd::Group | OtherEnd::Elsewhere => false,
-        };
-        is_peer
-            && need.directions().any(|own| own == direction)
-            && need.is_of_class(built_in(), device)
-            && (need.has_service(Some(call.port), call.application)
-                || need.opens.iter().any(|ports| ports.contains(call.port)))
-    })
-}
-
 /// Whether a device's class raises or forwards alarms.
 pub(super) fn has_alarms(knowledge: &Knowledge, device: &Device) -> bool {
     find("alarms").is_some_and(|need| need.is_of_class(knowledge, device))
@@ -166,22 +106,9 @@ pub(super) fn assess(
 }
 
 impl Need {
-    fn is_of_class(&self, knowledge: &Knowledge, device: &Device) -> bool {
-        if self.classes.is_empty() {
-            return is_care_host(device);
-        }
-        device
-            .value(Field::Class)
-            .is_some_and(|own| self.classes.iter().any(|class| knowledge.is_a(own, class)))
-    }
-
     /// The role of the hosts that an answer has named.
     pub(super) fn role(&self) -> Peer {
         Peer::Role(format!("{ANSWER}{}", self.name))
-    }
-
-    pub(super) fn directions(&self) -> impl Iterator<Item = Direction> {
-        Direction::BOTH.into_iter().filter(|one| self.both_ways || *one == self.direction)
     }
 
     /// The services that the rules must pass.
@@ -199,11 +126,6 @@ impl Need {
             && is_group(call.peer.ip) == (self.peer == OtherEnd::Group)
             && (self.ports.contains(&call.port)
                 || self.opens.iter().any(|ports| ports.contains(call.port)))
-    }
-
-    fn has_service(&self, port: Option<u16>, application: Option<&str>) -> bool {
-        port.is_some_and(|port| self.ports.contains(&port))
-            || self.applications.iter().any(|own| Some(own.as_str()) == application)
     }
 
     /// Whether a device sends the need's message, if it has one.

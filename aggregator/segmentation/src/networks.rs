@@ -11,8 +11,8 @@ use wardmesh_domain::state::resources::segmentation::{
     Definition, Family, Peer, Prefix, Resolution,
 };
 
-use super::addresses::AddressSet;
-use super::site::Site;
+use crate::addresses::AddressSet;
+use crate::site::Site;
 
 const COVERED: &str = "covered";
 const NOT_COVERED: &str = "not-covered";

@@ -7,16 +7,16 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Peer, Ports, Protocol, Verdict,
 };
+use wardmesh_vulnerabilities::exposures::{Matcher, Standing};
 
-use super::grant::keep_written;
-use super::learn::add_entries;
-use super::resolve::resolve;
-use super::ruleset::Ruleset;
-use super::sample;
-use super::traffic::{Conversation, History};
-use crate::exposures::{Matcher, Standing};
+use crate::grant::keep_written;
+use crate::learn::add_entries;
+use crate::resolve::resolve;
+use crate::ruleset::Ruleset;
+use crate::sample;
+use crate::traffic::{Conversation, History};
 
-const REVIEWED: &str = include_str!("../../../knowledge/advisory-services.tsv");
+const REVIEWED: &str = include_str!("../../knowledge/advisory-services.tsv");
 
 /// A role for peers that people admit to every port.
 pub(crate) const KNOWN_PEERS: &str = "known-peers";

@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::wording::{counted, label};
 use wardmesh_domain::state::resources::segmentation::{Direction, Family};
+use wardmesh_inventory::host_kinds;
+use wardmesh_inventory::summary::DeviceSummary;
 
-use super::addresses::AddressSet;
-use super::reach::{Column, Kind, Reach, Service, Subject};
-use super::sample_of;
-use super::services::{is_group, next_ports};
-use super::site::Devices;
-use super::traffic::History;
-use crate::host_kinds;
-use crate::summary::DeviceSummary;
+use crate::addresses::AddressSet;
+use crate::reach::{Column, Kind, Reach, Service, Subject};
+use crate::sample_of;
+use crate::services::{is_group, next_ports};
+use crate::site::Devices;
+use crate::traffic::History;
 
 /// The services that a group's description names.
 const SERVICES_MAX: usize = 3;

@@ -7,9 +7,9 @@ use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Family, Protocol, Verdict,
 };
 
-use super::resolve::resolve;
-use super::ruleset::Ruleset;
-use super::traffic::History;
+use crate::resolve::resolve;
+use crate::ruleset::Ruleset;
+use crate::traffic::History;
 
 /// Addresses reserved for benchmarks (RFC 2544 and RFC 5180), which no real peer has.
 const STRANGER_V4: Ipv4Addr = Ipv4Addr::new(198, 18, 0, 66);

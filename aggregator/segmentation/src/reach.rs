@@ -10,15 +10,15 @@ use std::net::IpAddr;
 use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Family, Peer, Ports, Prefix, Protocol, Resolution,
 };
+use wardmesh_inventory::services::administration;
 
-use super::addresses::AddressSet;
-use super::administration;
-use super::ipv6::{self, Cover};
-use super::resolve::{internal, parsed};
-use super::roles::{Derived, GROUPS};
-use super::ruleset::{DHCP, DHCPV6, DNS, DO_NOT_BLOCK, NTP, Ruleset, port_ranges};
-use super::site::Devices;
-use super::traffic::History;
+use crate::addresses::AddressSet;
+use crate::ipv6::{self, Cover};
+use crate::resolve::{internal, parsed};
+use crate::roles::{Derived, GROUPS};
+use crate::ruleset::{DHCP, DHCPV6, DNS, DO_NOT_BLOCK, NTP, Ruleset, port_ranges};
+use crate::site::Devices;
+use crate::traffic::History;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {

@@ -9,15 +9,15 @@ use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Entry, Peer, Prefix, Protocol, Resolution, Role, Verdict,
 };
 
-use super::addresses::AddressSet;
-use super::level::Level;
-use super::networks::{self, Bound};
-use super::roles::{Derived, web_networks};
-use super::ruleset::{DNS, DO_NOT_BLOCK, NTP, Ruleset, addresses_of};
-use super::selection::Selection;
-use super::site::{Devices, Site};
-use super::traffic::{Conversation, History};
-use super::{ipv6, sample, standbys};
+use crate::addresses::AddressSet;
+use crate::level::Level;
+use crate::networks::{self, Bound};
+use crate::roles::{Derived, web_networks};
+use crate::ruleset::{DNS, DO_NOT_BLOCK, NTP, Ruleset, addresses_of};
+use crate::selection::Selection;
+use crate::site::{Devices, Site};
+use crate::traffic::{Conversation, History};
+use crate::{ipv6, sample, standbys};
 
 /// RFC 1918 and RFC 4193.
 const PRIVATE: [&str; 4] = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"];

@@ -3,29 +3,29 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Family, Prefix, Resolution,
 };
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::host_kinds::is_care_device;
 
-use super::addresses::AddressSet;
-use super::answers::{Limited, Moving, limited_networks, moving_names};
-use super::ipv6::{self, Cover};
-use super::learn::add_entries;
-use super::level::Level;
-use super::needs::{self, Assessed, Status};
-use super::networks::exceptions_role;
-use super::reach::{Column, Reach, Service, Subject};
-use super::resolve::resolve;
-use super::roles::Derived;
-use super::ruleset::{Ruleset, addresses_of};
-use super::sample;
-use super::simulate::replay;
-use super::site::Site;
-use super::traffic::{Distrust, History};
-use super::warnings::{Kind, Warning};
-use crate::host_kinds::is_care_device;
+use crate::addresses::AddressSet;
+use crate::answers::{Limited, Moving, limited_networks, moving_names};
+use crate::ipv6::{self, Cover};
+use crate::learn::add_entries;
+use crate::level::Level;
+use crate::needs::{self, Assessed, Status};
+use crate::networks::exceptions_role;
+use crate::reach::{Column, Reach, Service, Subject};
+use crate::resolve::resolve;
+use crate::roles::Derived;
+use crate::ruleset::{Ruleset, addresses_of};
 use crate::rulesets::FORMATS;
+use crate::sample;
+use crate::simulate::replay;
+use crate::site::Site;
+use crate::traffic::{Distrust, History};
+use crate::warnings::{Kind, Warning};
 
 #[derive(Debug)]
 pub struct Review {

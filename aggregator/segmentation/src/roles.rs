@@ -6,13 +6,13 @@ use std::net::IpAddr;
 use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Peer, Ports, Prefix, Protocol, Resolution, Verdict,
 };
+use wardmesh_inventory::host_kinds::{is_care_device, is_office_host, is_proxy};
 
-use super::addresses::AddressSet;
-use super::grant::{ALLOWED, ANSWER};
-use super::resolve::{essential_rules, parsed};
-use super::standbys;
-use super::traffic::{Conversation, History};
-use crate::host_kinds::{is_care_device, is_office_host, is_proxy};
+use crate::addresses::AddressSet;
+use crate::grant::{ALLOWED, ANSWER};
+use crate::resolve::{essential_rules, parsed};
+use crate::standbys;
+use crate::traffic::{Conversation, History};
 
 /// Begins the name of a [`Derived::WebNetworks`].
 const WEB_NETWORKS: &str = "networks-of-tcp-";

@@ -6,10 +6,10 @@ use wardmesh_domain::state::resources::segmentation::{
     Direction, Family, Ports, Protocol, Resolution,
 };
 
-use super::addresses::AddressSet;
-use super::networks;
-use super::resolve::parsed;
-use super::ruleset::addresses_of;
+use crate::addresses::AddressSet;
+use crate::networks;
+use crate::resolve::parsed;
+use crate::ruleset::addresses_of;
 
 /// The multicast groups that never leave a link (RFC 5771 and RFC 4291).
 const LINK_GROUPS: [&str; 2] = ["224.0.0.0/24", "ff02::/16"];

@@ -16,13 +16,13 @@ use wardmesh_domain::state::State;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::resources::segmentation::{Definition, Draft, Peer, Resolution};
 
-use super::addresses::AddressSet;
-use super::networks::{Bound, is_network_policy};
-use super::resolve::resolve;
-use super::ruleset::Ruleset;
-use super::selection::Selection;
-use super::site::{Devices, Site};
-use super::traffic::{History, Traffic};
+use crate::addresses::AddressSet;
+use crate::networks::{Bound, is_network_policy};
+use crate::resolve::resolve;
+use crate::ruleset::Ruleset;
+use crate::selection::Selection;
+use crate::site::{Devices, Site};
+use crate::traffic::{History, Traffic};
 
 /// For each site, the devices that a policy may apply to. They include all of [`Selection::hosts`].
 pub type Candidates = BTreeMap<SiteId, Devices>;

@@ -9,10 +9,10 @@ use wardmesh_domain::state::resources::segmentation::{
     Resolution, Verdict,
 };
 
-use super::addresses::AddressSet;
-use super::roles::Derived;
-use super::traffic::Conversation;
-use super::{ipv6, networks, routing};
+use crate::addresses::AddressSet;
+use crate::roles::Derived;
+use crate::traffic::Conversation;
+use crate::{ipv6, networks, routing};
 
 /// Roles that every site has.
 pub(crate) const DNS: &str = "dns";
@@ -28,8 +28,8 @@ pub(crate) const DHCPV6: Ports = Ports { first: 546, last: 547 };
 const IGMP: Protocol = Protocol::new(2);
 
 #[derive(Clone, Debug)]
-pub(crate) struct Rule {
-    pub(crate) entry: Entry,
+pub struct Rule {
+    pub entry: Entry,
     pub(crate) peers: AddressSet,
 }
 
@@ -85,7 +85,7 @@ pub(crate) fn effective_entries(definition: &Definition, allows_igmp: bool) -> V
         .collect()
 }
 
-pub(crate) fn addresses_of(peer: &Peer, resolution: &Resolution) -> AddressSet {
+pub fn addresses_of(peer: &Peer, resolution: &Resolution) -> AddressSet {
     match peer {
         Peer::Any => AddressSet::all(),
         Peer::Network(prefix) => AddressSet::from_iter([*prefix]),

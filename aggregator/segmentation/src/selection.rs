@@ -4,17 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use wardmesh_common::id::DeviceId;
-use wardmesh_domain::look_alikes::Part;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::segmentation::{Definition, Draft};
+use wardmesh_inventory::host_kinds::{is_a, is_care_host, is_office_host};
+use wardmesh_inventory::look_alikes::Part;
+use wardmesh_inventory::summary::built_in;
 use wardmesh_store::rollups::End;
 
-use super::addresses::AddressSet;
-use super::networks::{Bound, is_network_policy};
-use super::site::{Devices, Site};
-use crate::host_kinds::{is_a, is_care_host, is_office_host};
-use crate::summary::built_in;
+use crate::addresses::AddressSet;
+use crate::networks::{Bound, is_network_policy};
+use crate::site::{Devices, Site};
 
 /// Fewer hosts are no fleet.
 const FLEET_MIN: usize = 3;

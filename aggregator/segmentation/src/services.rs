@@ -5,13 +5,14 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use ipnet::IpNet;
 use wardmesh_domain::state::resources::segmentation::{Direction, Peer, Ports, Prefix, Protocol};
+use wardmesh_inventory::services::administration;
+use wardmesh_inventory::services::call::Call;
+use wardmesh_inventory::services::protocols::{Meaning, Opening, meaning};
 
-use super::administration;
-use super::protocols::{Meaning, spoken};
-use super::resolve::essential_rules;
-use super::roles::Derived;
-use super::site::is_link_local;
-use super::traffic::{Conversation, History};
+use crate::resolve::essential_rules;
+use crate::roles::Derived;
+use crate::site::is_link_local;
+use crate::traffic::{Conversation, History};
 
 pub(super) const UNPRIVILEGED: Ports = Ports { first: 1_024, last: u16::MAX };
 
@@ -113,7 +114,7 @@ fn origin<'a>(one: &Conversation, firsts: &[(&'a Conversation, &Meaning)]) -> Op
         meaning
             .opens
             .iter()
-            .filter(|opening| meaning.explains(opening, first, one))
+            .filter(|opening| explains(meaning, opening, first, one))
             .map(move |opening| (*first, opening))
     });
     let (first, opening) = explaining
@@ -211,7 +212,7 @@ impl<'a> Service<'a> {
                 .followers
                 .iter()
                 .copied()
-                .filter(|(_, one)| meaning.explains(opening, first, one))
+                .filter(|(_, one)| explains(meaning, opening, first, one))
                 .collect();
             let (direction, protocol) = (opening.direction(first.direction), opening.transport);
             // Nothing on the internet is let in on a guess.
@@ -240,4 +241,23 @@ impl<'a> Service<'a> {
         }
         all
     }
+}
+
+/// The protocol that a conversation speaks, if further connections follow from it.
+fn spoken(one: &Conversation) -> Option<&'static Meaning> {
+    let application = one.totals.application.as_deref();
+    meaning(Call { protocol: one.protocol, port: one.port, application })
+}
+
+/// Whether `other` is a connection that `first` opens in this way. The caller compares their peers.
+fn explains(
+    known: &Meaning,
+    opening: &Opening,
+    first: &Conversation,
+    other: &Conversation,
+) -> bool {
+    let application = other.totals.application.as_deref();
+    (other.direction, other.protocol) == (opening.direction(first.direction), opening.transport)
+        && opening.ports.iter().any(|ports| ports.contains(other.port))
+        && application.is_none_or(|own| known.carries.iter().any(|one| one == own))
 }

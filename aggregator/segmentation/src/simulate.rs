@@ -4,19 +4,19 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::resources::segmentation::{
     Direction, Entry, Resolution, Revision, Simulation,
 };
+use wardmesh_inventory::classify::Knowledge;
 
-use super::forecast::{Forecast, forecast};
-use super::ipv6::Cover;
-use super::resolve::{left_out, resolve};
-use super::review::Review;
-use super::roles::Derived;
-use super::ruleset::Ruleset;
-use super::traffic::{Conversation, History};
-use super::{sample, stamp};
+use crate::forecast::{Forecast, forecast};
+use crate::ipv6::Cover;
+use crate::resolve::{left_out, resolve};
+use crate::review::Review;
+use crate::roles::Derived;
+use crate::ruleset::Ruleset;
+use crate::traffic::{Conversation, History};
+use crate::{sample, stamp};
 
 /// Longer than a weekend.
 const STALE: Duration = Duration::from_hours(4 * 24);

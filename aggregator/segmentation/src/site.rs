@@ -11,9 +11,7 @@ use ipnet::IpNet;
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 pub(super) use wardmesh_common::net::is_link_local;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{self, LookAlike};
-use wardmesh_domain::profiling::explain;
 use wardmesh_domain::state::inventory::devices::{Address, Device};
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::homes::Home;
@@ -21,16 +19,18 @@ use wardmesh_domain::state::inventory::networks::{Network, SiteNetwork};
 use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::resources::segmentation::{Definition, Prefix};
 use wardmesh_domain::state::{State, Stored};
-use wardmesh_domain::uses::{self, Shared, Uses};
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::host_kinds::{self, is_dhcp_client};
+use wardmesh_inventory::identity::provisional::is_provisional;
+use wardmesh_inventory::profiling::explain;
+use wardmesh_inventory::summary::DeviceSummary;
+use wardmesh_inventory::uses::{self, Shared, Uses};
 
-use super::addresses::AddressSet;
-use super::care::Care;
-use super::ruleset::Ruleset;
-use super::sample;
-use super::suspicion::Suspicions;
-use crate::host_kinds::{self, is_dhcp_client};
-use crate::identity::provisional::is_provisional;
-use crate::summary::DeviceSummary;
+use crate::addresses::AddressSet;
+use crate::care::Care;
+use crate::ruleset::Ruleset;
+use crate::sample;
+use crate::suspicion::Suspicions;
 
 /// Devices that are read under one lock of the state.
 const STEP: usize = 1_000;
@@ -43,13 +43,13 @@ const DISPUTE_WINDOW: Duration = Duration::from_hours(1);
 
 pub type Devices = BTreeSet<DeviceId>;
 
-pub(crate) struct Host {
-    pub(crate) device: Arc<Device>,
+pub struct Host {
+    pub device: Arc<Device>,
     /// Current and undisputed.
-    pub(crate) addresses: Vec<IpAddr>,
-    pub(crate) shared: Option<Shared>,
+    pub addresses: Vec<IpAddr>,
+    pub shared: Option<Shared>,
     /// The devices through which it is reached.
-    pub(crate) via: Vec<DeviceId>,
+    pub via: Vec<DeviceId>,
 }
 
 fn answer_times(state: &State, tenant: &TenantId) -> BTreeMap<String, Timestamp> {
@@ -63,14 +63,14 @@ fn answer_times(state: &State, tenant: &TenantId) -> BTreeMap<String, Timestamp>
 
 pub struct Site {
     pub id: SiteId,
-    pub(crate) hosts: BTreeMap<DeviceId, Host>,
+    pub hosts: BTreeMap<DeviceId, Host>,
     /// The present holder of each address that a device has used.
-    pub(crate) holders: BTreeMap<IpAddr, DeviceId>,
+    pub holders: BTreeMap<IpAddr, DeviceId>,
     /// The hosts of other sites that its own can reach, such as the servers of a data centre.
     far: BTreeMap<DeviceId, Host>,
     far_holders: BTreeMap<IpAddr, DeviceId>,
     /// The networks that may be another site's.
-    pub(crate) unplaced: Vec<Home>,
+    pub unplaced: Vec<Home>,
     pub(super) networks: Vec<Prefix>,
     /// The same with their names, VLANs and zones, the shortest prefixes first.
     records: Vec<Network>,
@@ -82,7 +82,7 @@ pub struct Site {
     pub(super) suspicions: Suspicions,
     pub(super) uses: Uses,
     /// The devices whose medical class, or claim to one, is provisional.
-    pub(crate) provisional: Devices,
+    pub provisional: Devices,
     /// The time of the latest answer about each service's look-alikes.
     answered_at: BTreeMap<String, Timestamp>,
     pub(super) silent_sensors: Vec<String>,
@@ -392,7 +392,7 @@ impl Site {
     }
 
     /// Whether a device is the source of an open attack finding.
-    pub(crate) fn is_attacker(&self, device: DeviceId) -> bool {
+    pub fn is_attacker(&self, device: DeviceId) -> bool {
         self.suspicions.attacks.contains_key(&device)
     }
 

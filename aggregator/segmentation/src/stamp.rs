@@ -9,7 +9,7 @@ use sha2::{Digest, Sha256};
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::resources::segmentation::{Peer, Prefix, Resolution, Revision};
 
-use super::addresses::AddressSet;
+use crate::addresses::AddressSet;
 use crate::rulesets::Format;
 
 /// Marks a simulation whose exports have a stamp. An approval without it keeps its exports unchanged.
@@ -65,7 +65,7 @@ pub struct Part {
 }
 
 impl Part {
-    pub(crate) fn all(count: usize) -> impl Iterator<Item = Self> {
+    pub fn all(count: usize) -> impl Iterator<Item = Self> {
         (1..=count).map(move |number| Self { number, count })
     }
 

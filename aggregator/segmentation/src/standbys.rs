@@ -7,11 +7,11 @@ use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::segmentation::Direction;
+use wardmesh_inventory::services::protocols::is_pooled;
 
-use super::protocols::is_pooled;
-use super::resolve::COMMON_CLASSES;
-use super::site::Site;
-use super::traffic::Conversation;
+use crate::resolve::COMMON_CLASSES;
+use crate::site::Site;
+use crate::traffic::Conversation;
 
 /// The addresses that a sensor has seen beside a server's in leases (`dns`, `ntp`) or DNS answers (`name`).
 pub(super) fn reported(site: &Site, server: IpAddr, kind: &str) -> Vec<IpAddr> {

@@ -9,7 +9,7 @@ use wardmesh_domain::state::inventory::standing::LASTING;
 use wardmesh_domain::state::resources::segmentation::Protocol;
 use wardmesh_store::rollups::{End, Row};
 
-use super::services::EPHEMERAL;
+use crate::services::EPHEMERAL;
 
 /// A server with its transport and port. All ephemeral ports count as the first.
 pub(super) type Listener = (End, Protocol, u16);

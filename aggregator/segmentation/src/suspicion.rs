@@ -5,6 +5,7 @@ use std::net::IpAddr;
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_detection::findings::{began, traffic};
 use wardmesh_domain::correlate::{INDICATOR_SEEN, Severity, catalogue};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::Facts;
@@ -13,10 +14,9 @@ use wardmesh_domain::state::inventory::devices::LATENESS;
 use wardmesh_domain::state::inventory::standing::Period;
 use wardmesh_domain::state::resources::segmentation::Direction;
 
-use super::monitor::{DRIFT, INTERRUPTION, VIOLATED};
-use super::ruleset::Ruleset;
-use super::traffic::Conversation;
-use crate::findings::{began, traffic};
+use crate::monitor::{DRIFT, INTERRUPTION, VIOLATED};
+use crate::ruleset::Ruleset;
+use crate::traffic::Conversation;
 
 /// Rules about weak but intended traffic.
 const HYGIENE: [&str; 4] =

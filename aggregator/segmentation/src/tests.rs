@@ -1,16 +1,16 @@
-//! Single rules of learning and of the levels, each with a table of cases. [`crate::ward`] explains the rows.
+//! Single rules of learning and of the levels, each with a table of cases. [`wardmesh_inventory::ward`] explains the rows.
 
 use wardmesh_domain::state::resources::segmentation::{Definition, Direction, Protocol};
 use wardmesh_domain::state::testkit::{site, tenant};
+use wardmesh_inventory::ward::{SITE, Ward};
 use wardmesh_store::rollups::Query;
 
-use super::learn::learn;
-use super::level::Level::{self, Boundary, Contain, Peers, Services};
-use super::resolve::resolve;
-use super::ruleset::Ruleset;
-use super::site::Site;
-use super::traffic::Traffic;
-use crate::ward::{SITE, Ward};
+use crate::learn::learn;
+use crate::level::Level::{self, Boundary, Contain, Peers, Services};
+use crate::resolve::resolve;
+use crate::ruleset::Ruleset;
+use crate::site::Site;
+use crate::traffic::Traffic;
 
 const HOSTS: &str = "
     ct-1     10.0.1.1   ct-scanner
@@ -47,7 +47,7 @@ impl Learned {
         );
         traffic.finish(&sites[0], &scanned.unwrap());
         let histories = [traffic
-            .history(&sites[0], super::selection::Selection::by(&sites[0], &selector))
+            .history(&sites[0], crate::selection::Selection::by(&sites[0], &selector))
             .among(&sites)];
         let mut definition = learn(selector, &histories).unwrap().definition;
         level.apply(&mut definition);

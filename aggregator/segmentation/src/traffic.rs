@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::IpAddr;
-use std::sync::Arc;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use wardmesh_common::id::DeviceId;
@@ -12,21 +11,20 @@ use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::resources::segmentation::{Direction, Ports, Protocol};
+use wardmesh_inventory::host_kinds::is_a;
+use wardmesh_inventory::services::administration;
 use wardmesh_store::rollups::{End, Reply, Row, Scanned};
 
-use super::addresses::AddressSet;
-use super::administration;
-use super::care::Care;
-use super::outage::{Silence, Silences};
-use super::reach::Service;
-use super::routing;
-use super::sample;
-use super::selection::{OwnServers, Selection, is_personal, may_be_equipment};
-use super::services::{INFRASTRUCTURE, is_group};
-use super::site::{Devices, Site};
-use super::survey::Survey;
-use super::warnings::SHORT_HISTORY;
-use crate::host_kinds::is_a;
+use crate::addresses::AddressSet;
+use crate::care::Care;
+use crate::outage::{Silence, Silences};
+use crate::reach::Service;
+use crate::selection::{OwnServers, Selection, is_personal, may_be_equipment};
+use crate::services::{INFRASTRUCTURE, is_group};
+use crate::site::{Devices, Site};
+use crate::survey::Survey;
+use crate::warnings::SHORT_HISTORY;
+use crate::{routing, sample};
 
 /// The history that a policy should be learned from and proven on.
 pub const RECOMMENDED_DAYS: u64 = 14;
@@ -521,7 +519,7 @@ impl<'a> History<'a> {
     /// The ports on which the subjects were seen to serve an application.
     pub(super) fn served_ports(&self, application: &str) -> BTreeSet<u16> {
         let hosts = self.subjects.iter().filter_map(|id| self.site.hosts.get(id));
-        let services = hosts.flat_map(|host| super::standbys::served(&host.device));
+        let services = hosts.flat_map(|host| crate::standbys::served(&host.device));
         services.filter(|(_, own)| *own == Some(application)).filter_map(|(port, _)| port).collect()
     }
 

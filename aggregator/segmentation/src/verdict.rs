@@ -6,9 +6,9 @@ use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Protocol, Resolution, Verdict,
 };
 
-use super::deployed::Deployed;
-use super::ruleset::Ruleset;
-use super::site::Site;
+use crate::deployed::Deployed;
+use crate::ruleset::Ruleset;
+use crate::site::Site;
 
 /// A new connection.
 #[derive(Clone, Copy, Debug)]

@@ -3,9 +3,10 @@
 use wardmesh_common::id::SiteId;
 use wardmesh_common::wording::FORECAST_MARK;
 use wardmesh_domain::state::resources::segmentation::Prefix;
+use wardmesh_inventory::services::needs::ClassNeed;
 
-use super::needs::Need;
-use super::{sample, sample_of};
+use crate::needs::Need;
+use crate::{sample, sample_of};
 
 /// Follows [`FORECAST_MARK`] in the sentence of an open need, and precedes its name. This is a stored format.
 const OPEN_NEED: &str = "Open need ";
@@ -172,7 +173,8 @@ impl Warning {
             Kind::OtherSites => format!(
                 "The same models use these services at other sites, and the rules block them at {site}: {some}."
             ),
-            Kind::OpenNeed(Need { name, question, .. }) => {
+            Kind::OpenNeed(need) => {
+                let ClassNeed { name, question, .. } = &***need;
                 let servers = match self.hosts.is_empty() {
                     true => String::new(),
                     false => format!(" These hosts serve it for others: {some}."),
@@ -237,7 +239,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::segmentation::needs;
+    use crate::needs;
 
     /// The kind after another. A new kind fails to compile until it is in this chain.
     fn next(kind: &Kind) -> Option<Kind> {

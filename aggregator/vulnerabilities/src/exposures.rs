@@ -39,7 +39,6 @@ mod support;
 mod survey;
 #[cfg(test)]
 mod tests;
-mod unseen;
 mod urgency;
 mod vendors;
 mod verdict;
@@ -47,39 +46,33 @@ mod vex;
 
 pub use advised::Advised;
 pub use catalogue::{Catalogue, Catalogues};
+pub use coverage::{Checked, Coverage, Feeds, Gap, OTHER_FILE, Question, coverage_print};
 pub(crate) use guidance::{Guidance, Outlook};
 pub use installed::Installed;
-pub(crate) use installed::is_version;
-pub(crate) use later::{REPORT_DELAY, Sightings};
-pub use matcher::Matcher;
+pub use later::{REPORT_DELAY, Sightings};
+pub use matcher::{Assessed, Equipment, Matcher, Rated, SOFTWARE_PREFIX};
 pub(crate) use matcher::{Placement, Traits};
 pub(crate) use part::CVSS_DEFAULT;
-pub(crate) use priority::critical;
-pub use priority::{Priority, Term};
+pub use part::{Hit, Part};
+pub use priority::critical;
+pub use priority::{Priority, Rank, Term};
+pub use products::links::{Decision, Relation, read_links, read_product};
+pub use products::list::{PRODUCT_LIST_KEY, additions};
+pub use products::offers::{Identity, Offer, Opened};
 pub(crate) use reach::Reach;
+pub use reach::Vector;
+pub use recorded::filter::{Filter, WatchList};
+pub use scanned::ScannedDevices;
 pub(crate) use software::known;
 #[cfg(any(test, feature = "testkit"))]
-pub(crate) use software::names_software;
-pub(crate) use software::windows::Windows;
-pub use survey::{Counts, InstalledCount, Survey, Surveyed, Surveyor};
-pub use {
-    coverage::{Checked, Coverage, Feeds, Gap, OTHER_FILE, Question, coverage_print},
-    matcher::{Assessed, Equipment, Rated, SOFTWARE_PREFIX},
-    part::{Hit, Part},
-    priority::Rank,
-    products::links::{Decision, Relation, read_links, read_product},
-    products::list::{PRODUCT_LIST_KEY, additions},
-    products::offers::{Identity, Offer, Opened},
-    reach::Vector,
-    recorded::filter::{Filter, WatchList},
-    scanned::ScannedDevices,
-    software::listed::{Claim, Dispute, ListedVersions},
-    software::{Kind, Software},
-    stated::Match,
-    survey::{Cohort, Cursor, Lead, Selection, SharedExposure, Tally},
-    unseen::{Entered, Unseen},
-    urgency::Urgency,
+pub use software::names_software;
+pub use software::{Kind, Software};
+pub use stated::Match;
+pub use survey::{
+    Cohort, Counts, Cursor, InstalledCount, Lead, Selection, SharedExposure, Survey, Surveyed,
+    Surveyor, Tally,
 };
+pub use urgency::Urgency;
 
 /// How a device stands to an advisory, the worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -127,7 +120,7 @@ impl Standing {
     }
 
     /// Whether the device may be vulnerable and has no disposition.
-    pub(crate) const fn is_open(self) -> bool {
+    pub const fn is_open(self) -> bool {
         matches!(self, Self::Affected | Self::Likely | Self::Unknown)
     }
 

@@ -7,8 +7,6 @@ use serde::{Deserialize, Deserializer};
 use sha2::{Digest, Sha256};
 use wardmesh_domain::state::vulnerabilities::recalls::Recall;
 
-use super::files;
-
 /// Characters that are kept of a product description, which is matched.
 const PRODUCT_MAX: usize = 4_000;
 
@@ -100,7 +98,7 @@ pub fn read(bytes: &[u8]) -> Result<Page, String> {
     let refuse =
         |cause: &dyn fmt::Display| format!("not an openFDA response: {:.300}", cause.to_string());
     // The lists under `openfda` may have thousands of entries. They are skipped, so the limit on values does not apply.
-    let text = files::text(bytes).map_err(|cause| refuse(&cause))?;
+    let text = wardmesh_files::text(bytes).map_err(|cause| refuse(&cause))?;
     let response: Response = serde_json::from_str(&text).map_err(|cause| refuse(&cause))?;
     Ok(Page {
         records: (1..)

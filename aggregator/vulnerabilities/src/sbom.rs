@@ -11,10 +11,9 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use wardmesh_domain::state::vulnerabilities::sboms::{Component, Model, Sbom, Statement};
+use wardmesh_inventory::words::{fold, is_among};
 
 use super::advisories::identifier::Identifier;
-use super::advisories::words::{fold, is_among};
-use super::files;
 
 /// Components, and statements, of one document.
 const ITEMS_MAX: usize = 20_000;
@@ -27,12 +26,14 @@ const NAME_BYTES_MAX: usize = 2_048;
 
 /// Reads a document about a model.
 pub fn read(bytes: &[u8], model: Model) -> Result<Sbom, String> {
-    let content = files::text(bytes).map_err(|cause| cause.to_string())?;
+    let content = wardmesh_files::text(bytes).map_err(|cause| cause.to_string())?;
     if let Some(form) = spdx::unsupported_form(&content) {
         return Err(format!("SPDX in {form} is not supported: convert it to JSON or tag-value"));
     }
     let document = match content.trim_start().chars().next() {
-        Some('{' | '[') => files::json(content.as_bytes()).map_err(|cause| cause.to_string())?,
+        Some('{' | '[') => {
+            wardmesh_files::json(content.as_bytes()).map_err(|cause| cause.to_string())?
+        }
         Some('<') => xml::to_json(content.trim_start())?,
         _ => spdx::tags_to_json(&content)?,
     };

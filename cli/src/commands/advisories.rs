@@ -13,12 +13,12 @@ mod upload;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use wardmesh_analysis::advisories::records::archive::Item;
-use wardmesh_analysis::advisories::records::sweep::Sweep;
-use wardmesh_analysis::advisories::{self, Coverage};
-use wardmesh_analysis::feeds;
-use wardmesh_common::advisory::Document;
+use wardmesh_domain::advisory::Document;
 use wardmesh_domain::state::vulnerabilities::advisories::Notice;
+use wardmesh_vulnerabilities::advisories::records::archive::Item;
+use wardmesh_vulnerabilities::advisories::records::sweep::Sweep;
+use wardmesh_vulnerabilities::advisories::{self, Coverage};
+use wardmesh_vulnerabilities::feeds;
 
 use crate::commands::exposures;
 use crate::commands::prelude::*;

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use wardmesh_common::text::visible;
-use wardmesh_domain::classify::ImportedPack;
 use wardmesh_domain::packs::{self, Proof};
+use wardmesh_inventory::classify::ImportedPack;
 
 use crate::commands::prelude::*;
 use crate::table_import::{self, TableOptions};

@@ -3,13 +3,12 @@
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use wardmesh_analysis::advisories::records::archive::Item;
-use wardmesh_analysis::files::FILE_BYTES_MAX;
+use wardmesh_files::FILE_BYTES_MAX;
+use wardmesh_vulnerabilities::advisories::records::archive::Item;
 
 use super::advisories::bulk::walk;
 use crate::commands::prelude::*;
-use crate::input;
-use crate::list;
+use crate::{input, list};
 
 const LIST: &[Column] = &[
     Column { heading: "RECALL", cell: |one| at(one, "/id") },

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use wardmesh_analysis::hunts::{Scan, Subject, end_of};
 use wardmesh_cli::simulate::End;
 use wardmesh_common::event::{Attribute, Event, EventKind, Peer};
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::Lane;
+use wardmesh_detection::hunts::{Scan, Subject, end_of};
 use wardmesh_domain::correlate::Spell;
 use wardmesh_domain::state::detection::hunts::{NewSearch, Options, SearchReport};
 use wardmesh_domain::state::detection::indicator_hits::IndicatorHit;

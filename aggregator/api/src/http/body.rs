@@ -1,14 +1,15 @@
 //! Request bodies: JSON of a known shape and size, nothing else.
 
+use std::net::IpAddr;
+use std::time::Duration;
+
 use axum::body::{Bytes, to_bytes};
 use axum::extract::{FromRequest, Request};
 use axum::http::{Method, header};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
-use std::net::IpAddr;
-use std::time::Duration;
-use wardmesh_analysis::files::FILE_BYTES_MAX;
 use wardmesh_domain::state::resources::packs::PACK_BYTES_MAX;
+use wardmesh_files::FILE_BYTES_MAX;
 
 use super::problem::{Problem, kinds};
 use crate::Api;
@@ -68,7 +69,7 @@ impl<T: DeserializeOwned> FromRequest<Api> for LargeBody<T> {
 
     async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
         let bytes = read_file(api, request, LARGE_BODY_LENGTH_MAX, &[JSON]).await?;
-        wardmesh_analysis::files::json(&bytes)
+        wardmesh_files::json(&bytes)
             .map(|body| Self(body, bytes))
             .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))
     }
@@ -84,7 +85,7 @@ pub(crate) fn given<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     Option::deserialize(from).map(Some)
 }
 
-/// A file of any importable format, for [`wardmesh_analysis::files`] to read.
+/// A file of any importable format, for [`wardmesh_files`] to read.
 pub(crate) struct Upload(pub(crate) Bytes);
 
 impl FromRequest<Api> for Upload {

@@ -1,7 +1,5 @@
 //! Closed sets of values. Each is declared once, for both the parser and the OpenAPI `enum`.
 
-use wardmesh_analysis::exposures::Standing;
-use wardmesh_analysis::search::Attribute;
 use wardmesh_connectors::sinks::settings::formats;
 use wardmesh_domain::correlate::RULES;
 use wardmesh_domain::state::detection::findings::{Severity, Status};
@@ -10,6 +8,8 @@ use wardmesh_domain::state::inventory::evidence::{Criticality, Lifecycle};
 use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::resources::credentials::Role;
 use wardmesh_domain::state::vulnerabilities::device_dispositions::Remedy;
+use wardmesh_query::device_search::Attribute;
+use wardmesh_vulnerabilities::exposures::Standing;
 
 use crate::backend::Consistency;
 use crate::query::device_filter;
@@ -44,7 +44,7 @@ macro_rules! choices {
 }
 
 choices! {
-    Audiences = wardmesh_analysis::guides::cards::AUDIENCES;
+    Audiences = wardmesh_detection::guides::cards::AUDIENCES;
     Buckets = ["hour", "day"];
     Categories = Category::ALL.iter().map(|one| one.as_str());
     CategoryFilters = device_filter::categories();
@@ -59,12 +59,12 @@ choices! {
     FindingOrders = ["newest", "severity"], default "newest";
     FindingRoles = wardmesh_domain::state::detection::finding_devices::Role::ALL.iter().map(|one| one.as_str());
     FindingStatuses = Status::ALL.iter().map(|one| one.as_str());
-    FlowAxes = wardmesh_analysis::flows::matrix::Axis::ALL.map(|(word, _)| word);
+    FlowAxes = wardmesh_inventory::flows::matrix::Axis::ALL.map(|(word, _)| word);
     FlowOrders = ["time", "bytes"];
     ActionOrders = ["reduction", "urgency"], default "reduction";
-    Ratings = wardmesh_analysis::advisories::Rating::ALL.map(|one| one.1);
-    PolicyLevels = wardmesh_analysis::segmentation::level::Level::WITH_CONTAIN.map(|one| one.as_str()), default "contain";
-    NeedAnswerWords = wardmesh_analysis::segmentation::answers::NEED_ANSWERS;
+    Ratings = wardmesh_vulnerabilities::advisories::Rating::ALL.map(|one| one.1);
+    PolicyLevels = wardmesh_segmentation::level::Level::WITH_CONTAIN.map(|one| one.as_str()), default "contain";
+    NeedAnswerWords = wardmesh_segmentation::answers::NEED_ANSWERS;
     Assessments = device_filter::ASSESSMENTS;
     Groupings = ["software"];
     RecordFilters = ["current", "stored", "none"];
@@ -77,14 +77,14 @@ choices! {
     Roles = Role::ALL.iter().map(|one| one.as_str());
     Rules = RULES.iter().flat_map(|rule| rule.names()).copied();
     SensorStates = STATES;
-    SessionStatuses = wardmesh_analysis::remote_access::Verdict::WORDS;
+    SessionStatuses = wardmesh_detection::remote_access::Verdict::WORDS;
     Severities = Severity::ALL.map(Severity::as_str);
     SinkFormats = Format::ALL.iter().map(|one| one.as_str());
     SinkTypes = SinkType::ALL.iter().map(|one| one.as_str());
     StreamFormats = formats(SinkType::Syslog).iter().map(|one| one.as_str()), default "json";
     Teams = wardmesh_domain::state::resources::contacts::Team::ALL.iter().map(|one| one.as_str());
-    AddressUses = wardmesh_domain::uses::Use::ALL.iter().map(|one| one.as_str());
-    QuestionKinds = wardmesh_analysis::questions::KINDS.into_iter();
+    AddressUses = wardmesh_inventory::uses::Use::ALL.iter().map(|one| one.as_str());
+    QuestionKinds = wardmesh_query::questions::KINDS.into_iter();
     FleetAxes = ["model", "site", "class"].into_iter();
     Verdicts = wardmesh_domain::state::detection::handling::Verdict::ALL.iter().map(|one| one.as_str());
     Listings = wardmesh_domain::state::detection::views::Listing::ALL.iter().map(|one| one.as_str());

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use wardmesh_analysis::exposures::{Coverage, Gap};
+use wardmesh_vulnerabilities::exposures::{Coverage, Gap};
 
 use super::page::Meta;
 use crate::http::openapi::ToSchema;

@@ -9,8 +9,8 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use serde::Serialize;
-use wardmesh_analysis::search::Filter;
 use wardmesh_common::time::Timestamp;
+use wardmesh_query::device_search::Filter;
 
 use super::consistency::Fresh;
 use super::coverage::CoverageView;

@@ -6,7 +6,7 @@ use axum::body::{Body, Bytes, HttpBody};
 use axum::extract::{FromRequest, Request};
 use futures::StreamExt;
 use tokio::sync::mpsc;
-use wardmesh_analysis::files::{FILE_BYTES_MAX, STREAM_BYTES_MAX};
+use wardmesh_files::{FILE_BYTES_MAX, STREAM_BYTES_MAX};
 
 use super::body::{TABLES, Table, check_type, incomplete, too_large};
 use super::problem::Problem;

@@ -1,6 +1,6 @@
 //! The parameters that all imports of tables share.
 
-use wardmesh_analysis::files::Choices;
+use wardmesh_files::Choices;
 
 use super::problem::Problem;
 use crate::http::openapi::IntoParams;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use axum::body::Bytes;
 use tokio::sync::{Mutex, OwnedMutexGuard};
-use wardmesh_analysis::files::may_expand;
+use wardmesh_files::may_expand;
 
 use super::problem::Problem;
 use crate::access::principal::Principal;

@@ -1,7 +1,7 @@
 //! `/advisories`: vulnerability advisories from vendors and agencies.
 
-use wardmesh_analysis::exposures::{Advised, InstalledCount, Selection};
 use wardmesh_domain::state::vulnerabilities::advisories::Notice;
+use wardmesh_vulnerabilities::exposures::{Advised, InstalledCount, Selection};
 
 use super::exposures::{SiteCounts, counts, coverage};
 use crate::http::coverage::CoverageView;

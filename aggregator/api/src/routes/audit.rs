@@ -1,8 +1,8 @@
 //! `/audit`: the audit log of changes and denied requests.
 
 use data_encoding::HEXLOWER;
-use wardmesh_analysis::summary::display_name;
 use wardmesh_domain::state::audit::{AuditEntry, AuditRecord};
+use wardmesh_inventory::summary::display_name;
 use wardmesh_store::Store;
 use wardmesh_store::audit::AuditFiles;
 

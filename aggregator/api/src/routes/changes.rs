@@ -1,10 +1,10 @@
 //! `/changes`: the latest changes of labels and findings, and their undoing.
 
-use wardmesh_analysis::summary::display_name;
 use wardmesh_common::wording::counted;
 use wardmesh_domain::state::detection::findings::Status;
 use wardmesh_domain::state::detection::undo::Undoable;
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_inventory::summary::display_name;
 
 use crate::http::page::descending;
 use crate::http::permits::{LABEL, Permit, Reach};

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::hash::BuildHasher;
 
 use axum::http::HeaderMap;
-use wardmesh_analysis::exposures::Matcher;
 use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_vulnerabilities::exposures::Matcher;
 
 use crate::http::conditional::Tag;
 use crate::http::page::{LIMIT_MAX, Page};

@@ -3,15 +3,14 @@
 use std::net::IpAddr;
 
 use ipnet::IpNet;
-use wardmesh_analysis::local_time;
 use wardmesh_common::domain_name::owned_domain;
 use wardmesh_domain::state::detection::exceptions::suppression_id;
 use wardmesh_domain::state::detection::suppression_terms::{HOSTS_MAX, NEVER, Terms};
 use wardmesh_domain::state::detection::suppressions::{Scope, Suppress};
 use wardmesh_domain::state::exception_list::Exception;
+use wardmesh_inventory::local_time;
 
-use super::suppressions::Lifting;
-use super::suppressions::{Preview, covered};
+use super::suppressions::{Lifting, Preview, covered};
 use crate::http::choices::{Rules, not_among};
 use crate::query::view::Pinned;
 use crate::routes::prelude::*;

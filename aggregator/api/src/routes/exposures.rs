@@ -1,6 +1,7 @@
 //! `/exposures`: the devices that advisories match, with the reason, priority and disposition.
 
-use wardmesh_analysis::exposures::{Cursor, Matcher, Selection, Standing, Surveyed, Unseen};
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_vulnerabilities::exposures::{Cursor, Matcher, Selection, Standing, Surveyed};
 
 use crate::http::choices::{ExposureStates, Groupings};
 use crate::http::page::{LIMIT_MAX, Page};

@@ -1,9 +1,9 @@
 //! `/feeds`: the state of each vulnerability feed, and the position of `advisories update`.
 
-use wardmesh_analysis::files::json;
-use wardmesh_common::advisory::cve;
+use wardmesh_domain::advisory::cve;
 use wardmesh_domain::state::vulnerabilities::feeds::{Feed, Progress};
 use wardmesh_domain::state::vulnerabilities::imports::{Part, PartImport};
+use wardmesh_files::json;
 
 use crate::http::body::Upload;
 use crate::routes::prelude::*;

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use wardmesh_analysis::exposures::{Selection, Standing};
-use wardmesh_analysis::flows::{PAGE_TOTALS, Position, TOTALS_MAX, Total, Totals};
+use wardmesh_inventory::flows::{PAGE_TOTALS, Position, TOTALS_MAX, Total, Totals};
 use wardmesh_store::EVENTS_PER_PAGE_MAX;
 use wardmesh_store::rollups::{DAY, Grain, Query, floor};
+use wardmesh_vulnerabilities::exposures::{Selection, Standing};
 
 use self::view::{FlowView, Hosts};
 use super::events::{key, read_key};

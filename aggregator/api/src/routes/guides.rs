@@ -1,6 +1,6 @@
 //! `/guides`: the response guide of each rule.
 
-use wardmesh_analysis::guides::{self, Guide};
+use wardmesh_detection::guides::{self, Guide};
 
 use crate::http::choices::Rules;
 use crate::routes::prelude::*;

@@ -1,6 +1,5 @@
 //! `/hunts`: searches of archived and new events for indicators of compromise (IOCs).
 
-use wardmesh_analysis::files;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::hunts::{NewSearch, Search};
 
@@ -64,7 +63,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     let permit = crate::query::hunts::permit(&api)?;
     let read = aside(move || {
-        let request: NewHunt = files::json(&bytes)
+        let request: NewHunt = wardmesh_files::json(&bytes)
             .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))?;
         request.list().map(|list| (request, list, permit))
     });

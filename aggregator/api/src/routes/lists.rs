@@ -1,9 +1,9 @@
 //! `/lists`: any kind of row, with one language for filters, columns, order and groups.
 
 use futures::future::BoxFuture;
-use wardmesh_analysis::exposures::Selection;
-use wardmesh_analysis::lists::Type;
 use wardmesh_domain::state::detection::views::Listing;
+use wardmesh_query::lists::language::Type;
+use wardmesh_vulnerabilities::exposures::Selection;
 
 use super::findings::FindingView;
 use crate::http::openapi::IntoParams;

@@ -1,6 +1,6 @@
 //! `/look-alikes`: the answers that name fleets.
 
-use wardmesh_domain::look_alikes::Wording;
+use wardmesh_inventory::look_alikes::Wording;
 
 use crate::query::look_alikes::{self, Counted, NewAnswer, word};
 use crate::routes::prelude::*;

@@ -2,9 +2,9 @@
 
 use std::net::IpAddr;
 
-use wardmesh_analysis::networks::list::{Draft, prefix};
 use wardmesh_domain::state::inventory::homes::SharedNetwork;
 use wardmesh_domain::state::inventory::networks::{Network, NetworkChange, SiteNetwork};
+use wardmesh_inventory::networks::list::{Draft, prefix};
 
 use crate::http::body::{Change, given};
 use crate::query::networks::commit;

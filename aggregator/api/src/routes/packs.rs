@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use wardmesh_domain::classify::{ImportedPack, Knowledge};
-use wardmesh_domain::profiling::{differences, reclassified};
 use wardmesh_domain::state::inventory::facts::is_recorded;
 use wardmesh_domain::state::resources::packs::Pack;
+use wardmesh_inventory::classify::{ImportedPack, Knowledge};
+use wardmesh_inventory::profiling::{differences, reclassified};
 
 use crate::http::body::PackText;
 use crate::http::openapi::IntoParams;

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use wardmesh_analysis::exposures::{Matcher, OTHER_FILE, Selection, Survey};
-use wardmesh_analysis::recalls;
 use wardmesh_domain::state::vulnerabilities::feeds::{Feed, Progress};
 use wardmesh_domain::state::vulnerabilities::imports::{Part, PartImport};
 use wardmesh_domain::state::vulnerabilities::recalls::Recall;
+use wardmesh_vulnerabilities::exposures::{Matcher, OTHER_FILE, Selection, Survey};
+use wardmesh_vulnerabilities::recalls;
 
 use super::exposures::{EquipmentView, with_equipment};
 use crate::http::body::Upload;

@@ -1,7 +1,7 @@
 //! `POST /registry/import`: updates the built-in IEEE OUI registry.
 
-use wardmesh_analysis::oui_registry;
 use wardmesh_domain::state::inventory::oui::BLOCKS_PER_COMMAND_MAX;
+use wardmesh_inventory::oui_registry;
 
 use crate::http::body::Table;
 use crate::http::table::TableParameters;

@@ -1,8 +1,8 @@
 //! `/remote-access`: remote sessions to and from medical devices.
 
-use wardmesh_analysis::flows::TOTALS_MAX;
-use wardmesh_analysis::remote_access::{Sessions, Target};
+use wardmesh_detection::remote_access::{Sessions, Target};
 use wardmesh_domain::state::resources::remote_access::VendorKey;
+use wardmesh_inventory::flows::TOTALS_MAX;
 use wardmesh_store::rollups::Grain;
 
 use super::flows::view::{HostView, Hosts, direction};

@@ -1,9 +1,8 @@
 //! `/risks`: devices and remedies, ranked by risk.
 
-use wardmesh_analysis::exposures::Urgency;
-use wardmesh_analysis::risk::Kind;
-use wardmesh_analysis::search::Filter;
-use wardmesh_analysis::search::{Order, Position};
+use wardmesh_query::device_search::{Filter, Order, Position};
+use wardmesh_vulnerabilities::exposures::Urgency;
+use wardmesh_vulnerabilities::risk::Kind;
 
 use crate::http::choices::ActionOrders;
 use crate::http::coverage::CoverageView;

@@ -1,8 +1,8 @@
 //! `/sboms`: software bills of materials and VEX, attached to a model and firmware.
 
-use wardmesh_analysis::exposures::{Feeds, Gap, Survey};
-use wardmesh_analysis::sbom;
 use wardmesh_domain::state::vulnerabilities::sboms::{Component, Sbom, Statement};
+use wardmesh_vulnerabilities::exposures::{Feeds, Gap, Survey};
+use wardmesh_vulnerabilities::sbom;
 
 use super::exposures::read_model;
 use crate::http::body::Upload;

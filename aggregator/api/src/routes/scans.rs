@@ -1,7 +1,8 @@
 //! `/scans`: the results of vulnerability scanners.
 
-use wardmesh_analysis::scans::{self, Scanner};
 use wardmesh_domain::documents::{ScanHost, ScanImport, WaitingHosts};
+use wardmesh_inventory::scanner_exports::Scanner;
+use wardmesh_vulnerabilities::scans;
 
 use crate::http::stream::LongFile;
 use crate::query::equipment_import::commit;

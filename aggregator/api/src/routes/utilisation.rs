@@ -1,6 +1,6 @@
 //! When devices are in use, and what an outage would interrupt.
 
-use wardmesh_analysis::utilisation::Calendar;
+use wardmesh_inventory::utilisation::Calendar;
 use wardmesh_store::rollups::{HOUR, USAGE_AGE_MAX};
 
 use crate::http::openapi::IntoParams;

@@ -1,13 +1,12 @@
 //! `/views`: named filters, and their deliveries.
 
-use wardmesh_analysis::utilisation::{Calendar, DAYS};
 use wardmesh_domain::state::detection::sinks::Topic;
 use wardmesh_domain::state::detection::views::{Listing, SavedView, Schedule, Settings};
+use wardmesh_inventory::utilisation::{Calendar, DAYS};
 
 use super::sinks::choice;
 use crate::http::choices::Listings;
-use crate::query::lists::from_stored;
-use crate::query::lists::{ListQuery, Want, may_list_people};
+use crate::query::lists::{ListQuery, Want, from_stored, may_list_people};
 use crate::query::parameters::StoredQuery;
 use crate::query::saved_views::deliver;
 use crate::routes::prelude::*;

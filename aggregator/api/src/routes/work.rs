@@ -2,9 +2,10 @@
 
 use std::borrow::Cow;
 
-use wardmesh_analysis::exposures::{Unseen, Urgency};
-use wardmesh_analysis::work::SELECTION_PREFIX;
 use wardmesh_domain::state::detection::work::{Progress, Task, WorkItem};
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_query::work::progress::SELECTION_PREFIX;
+use wardmesh_vulnerabilities::exposures::Urgency;
 
 use crate::http::choices::WorkStatuses;
 use crate::http::page::Taken;

@@ -4,6 +4,7 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 use wardmesh_domain::state::testkit::{Fleet, says};
+use wardmesh_inventory::testkit::fleet_of_version;
 
 use super::fake::{Answer, Client, Fake, fake};
 
@@ -76,7 +77,7 @@ async fn category_os_and_firmware_take_labels() {
 /// A device that names its model and firmware at the northern site only.
 fn roaming(version: u16) -> Client {
     let (mut fleet, station) =
-        (Fleet::of_version(version, &["north", "south"]), "00:03:b1:00:00:01");
+        (fleet_of_version(version, &["north", "south"]), "00:03:b1:00:00:01");
     fleet.hear(
         &mut fleet.feed(1),
         &[says(station, 1, &["medibus.model=Evita XL", "upnp.firmware=7.77"])],

@@ -4,6 +4,7 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 use wardmesh_domain::state::testkit::Fleet;
+use wardmesh_inventory::testkit::fleet_at;
 
 use super::fake::{Client, client, fake};
 
@@ -138,7 +139,7 @@ async fn a_sink_whose_backlog_may_overflow_is_degraded() {
     let sink = json!({"name": "siem", "type": "webhook", "url": "http://127.0.0.1:1"});
     assert_eq!(client.post("/api/v1/sinks", &sink.to_string()).await.status, 201);
     for (changes, status) in [(32_000, "new"), (768, "degraded")] {
-        let mut fleet = Fleet::at(&[]);
+        let mut fleet = fleet_at(&[]);
         fleet.state = node.state.lock().clone();
         fleet.fill_audit_log(changes);
         *node.state.lock() = fleet.state;

@@ -4,6 +4,7 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 use wardmesh_domain::state::testkit::Fleet;
+use wardmesh_inventory::testkit::fleet_of_version;
 
 use super::fake::{Answer, Client, Fake, client, fake};
 
@@ -75,7 +76,7 @@ async fn a_retired_site_keeps_its_devices_and_leaves_no_answer_partial() {
 
 #[tokio::test]
 async fn an_end_date_before_the_upgrade_creates_no_site() {
-    let (client, _) = Client::of(Fake { state: Fleet::of_version(1, &[]).state.into(), ..fake() });
+    let (client, _) = Client::of(Fake { state: fleet_of_version(1, &[]).state.into(), ..fake() });
     let site = json!({"site": "fair", "title": "Fair", "ends_at": "30d"});
     assert_eq!(send(&client, "POST sites", site).await.status, 409);
     assert_eq!(client.fetch("/api/v1/sites").await.json()["data"], json!([]));

@@ -11,6 +11,7 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 use wardmesh_domain::state::testkit::{Fleet, says};
+use wardmesh_inventory::testkit::{apply_and_classify, fleet_at};
 
 use super::fake::{Answer, Client, Fake, fake};
 
@@ -33,7 +34,7 @@ struct Ward(Client, Arc<Fake>);
 
 impl Ward {
     fn new() -> Self {
-        let mut fleet = Fleet::at(&["north", "south"]);
+        let mut fleet = fleet_at(&["north", "south"]);
         let ventilators = [(OLD, "hl7.software=2.4.1"), (NEW, "hl7.software=3.1.0")];
         let events = ventilators.map(|(mac, version)| {
             says(mac, 1, &["hl7.manufacturer=Example Medical", "hl7.model=Aerolo", version])
@@ -47,6 +48,7 @@ impl Ward {
     fn change(&self, change: impl FnOnce(&mut Fleet)) {
         let mut state = self.1.state.lock();
         let mut fleet = Fleet {
+            step: apply_and_classify,
             now: state.at().plus(std::time::Duration::from_hours(24)),
             state: std::mem::take(&mut state),
         };

@@ -1,8 +1,8 @@
 //! KEV and EPSS files, and the age of feeds.
 
 use serde_json::json;
-use wardmesh_analysis::feeds::freshness::iso_date;
 use wardmesh_domain::state::testkit::tenant;
+use wardmesh_inventory::local_time::iso_date;
 
 use super::fake::{Client, client, fake};
 use super::imports::{file, send};

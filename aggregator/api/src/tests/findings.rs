@@ -5,10 +5,10 @@ use axum::http::Request;
 use serde_json::{Value, json};
 use wardmesh_common::event::{Event, EventKind, Peer};
 use wardmesh_domain::state::testkit::*;
+use wardmesh_inventory::testkit::{fleet_at, fleet_of_version};
 use wardmesh_store::StoredEvent;
 
 use super::fake::{Answer, Client, Fake, fake, store};
-
 use super::risks::rows;
 
 const SITES: [&str; 3] = ["north", "south", "west"];
@@ -28,7 +28,7 @@ fn signal(place: u8, number: u8, port: u16, what: &[&str]) -> Event {
 }
 
 fn hospitals(version: u16, events: impl Fn(u8) -> Vec<Event>) -> Client {
-    let (mut fleet, mut stored) = (Fleet::of_version(version, &SITES), Vec::new());
+    let (mut fleet, mut stored) = (fleet_of_version(version, &SITES), Vec::new());
     for (place, name) in (1..).zip(SITES) {
         let mut feed = fleet.feed(place);
         for event in events(place) {
@@ -223,7 +223,7 @@ async fn every_hit_of_a_long_list_raises_a_finding() {
 
 #[tokio::test]
 async fn a_hunt_past_the_limit_of_hits_says_so() {
-    let mut fleet = Fleet::at(&SITES);
+    let mut fleet = fleet_at(&SITES);
     let id = fleet.hunt("north", 16_385, true);
     let client = Client::of(Fake { state: fleet.state.into(), ..fake() }).0;
     let found = &list(&client, "hunts?consistency=leader").await[0];
@@ -289,7 +289,7 @@ async fn a_site_analyst_sees_and_hunts_only_that_site() {
 
 #[tokio::test]
 async fn summaries_of_a_large_campaign_give_the_same_answers() {
-    let mut fleet = Fleet::at(&["north", "north-2", "south"]);
+    let mut fleet = fleet_at(&["north", "north-2", "south"]);
     for place in 1..=3 {
         let mut feed = fleet.feed(place);
         let scans = (30..200).map(|number| signal(place, number, 445, &["signal.name=host-scan"]));

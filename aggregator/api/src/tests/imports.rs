@@ -5,7 +5,6 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
-use wardmesh_analysis::cmms::join;
 use wardmesh_domain::state::command::newest_version;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::inventory::assets::{ASSETS_MAX, Listed};
@@ -14,6 +13,8 @@ use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::v1::assets::Listing;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::testkit::{Fleet, from_ip, mac, says, tenant};
+use wardmesh_inventory::cmms::join;
+use wardmesh_inventory::testkit::{apply_and_classify, fleet_at, fleet_of_version};
 
 use super::fake::{Answer, Client, Fake, fake};
 
@@ -56,7 +57,7 @@ struct Hospital(Client, Arc<Fake>);
 
 impl Hospital {
     fn empty() -> Self {
-        Self::of(Fleet::at(&["east", "west"]))
+        Self::of(fleet_at(&["east", "west"]))
     }
 
     fn of(fleet: Fleet) -> Self {
@@ -72,7 +73,8 @@ impl Hospital {
 
     fn with<T>(&self, work: impl FnOnce(&mut Fleet) -> T) -> T {
         let mut state = self.1.state.lock();
-        let mut fleet = Fleet { now: state.at(), state: std::mem::take(&mut state) };
+        let mut fleet =
+            Fleet { step: apply_and_classify, now: state.at(), state: std::mem::take(&mut state) };
         let result = work(&mut fleet);
         *state = fleet.state;
         result
@@ -312,7 +314,7 @@ async fn a_device_has_one_row_and_labels_follow_a_corrected_address() {
 
 #[tokio::test]
 async fn the_upgrade_keeps_the_latest_list() {
-    let mut fleet = Fleet::of_version(1, &["east", "west"]);
+    let mut fleet = fleet_of_version(1, &["east", "west"]);
     let former = vec![Listed { asset_tag: "A".into(), ..Listed::default() }];
     let latest = (1..=3).map(|number| Listed {
         asset_tag: format!("CE-100{number}"),

@@ -1,7 +1,7 @@
 //! Lists whose default page is the largest one: every item is reachable by cursor.
 
 use serde_json::Value;
-use wardmesh_common::mud::Allowed;
+use wardmesh_domain::mud::Allowed;
 use wardmesh_domain::state::command::{Action, Command, Signed};
 use wardmesh_domain::state::detection::suppressions::{Scope, Suppress};
 use wardmesh_domain::state::detection::v1::hunts::Quarry;

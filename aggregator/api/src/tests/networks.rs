@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use wardmesh_common::event::{Event, EventKind, Peer};
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::testkit::{Fleet, from_ip, says, sighting, tenant};
+use wardmesh_inventory::testkit::{apply_and_classify, fleet_of_version};
 
 use super::fake::{Answer, Client, Fake, fake, store};
 
@@ -36,13 +37,14 @@ async fn rows(client: &Client, path: &str, members: &str) -> Value {
 
 fn sweep(fake: &Fake) {
     let mut state = fake.state.lock();
-    let mut fleet = Fleet { now: state.at(), state: std::mem::take(&mut state) };
+    let mut fleet =
+        Fleet { step: apply_and_classify, now: state.at(), state: std::mem::take(&mut state) };
     (0..3).for_each(|_| drop(fleet.apply(Action::Tick)));
     *state = fleet.state;
 }
 
 fn node(version: u16, events: &[Event]) -> Fake {
-    let mut fleet = Fleet::of_version(version, &["north"]);
+    let mut fleet = fleet_of_version(version, &["north"]);
     fleet.hear(&mut fleet.feed(1), events);
     let stored = events.iter().map(|event| store(&fleet.state, 1, 1, 1, event.clone())).collect();
     Fake { state: fleet.state.into(), stored, rollups: None, ..fake() }

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use wardmesh_domain::state::testkit::sensor;
+use wardmesh_inventory::testkit::apply_and_classify;
 
 use super::fake::{Client, client, fake};
 
@@ -69,6 +70,7 @@ async fn a_device_that_is_found_meanwhile_disturbs_no_page() {
     let first = client.fetch("/api/v1/devices?limit=4").await.json();
     let cursor = first["page"]["next"].as_str().unwrap();
     let mut fleet = wardmesh_domain::state::testkit::Fleet {
+        step: apply_and_classify,
         state: fake.state.lock().clone(),
         now: wardmesh_domain::state::testkit::at(86_401),
     };
@@ -86,6 +88,7 @@ async fn a_relative_time_means_the_same_on_every_page() {
     let first = client.fetch("/api/v1/events?limit=2").await.json();
     let since = first["meta"]["since"].clone();
     let mut fleet = wardmesh_domain::state::testkit::Fleet {
+        step: apply_and_classify,
         state: fake.state.lock().clone(),
         now: wardmesh_domain::state::testkit::at(90_000),
     };

@@ -6,13 +6,14 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
-use wardmesh_analysis::device_journal::DeviceJournal;
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::testkit::{Dice, Fleet, flow, host, says, tenant};
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 use wardmesh_domain::state::vulnerabilities::imports::{Part, PartImport};
+use wardmesh_inventory::device_journal::DeviceJournal;
+use wardmesh_inventory::testkit::fleet_at;
 use wardmesh_store::rollups::{Query, Rollups};
 
 use super::fake::{Client, Fake, fake};
@@ -87,7 +88,7 @@ async fn a_command_applies_in_the_middle_of_a_findings_search() {
 #[tokio::test]
 async fn a_command_applies_in_the_middle_of_a_rollup_scan() {
     let (mut fleet, rollups, mut state) =
-        (Fleet::at(&["north"]), Rollups::default(), Default::default());
+        (fleet_at(&["north"]), Rollups::default(), Default::default());
     rollups.record(&mut state, |state| {
         fleet.state.record_flows();
         fleet.hear(&mut fleet.feed(1), &[104, 443].map(|port| flow(host(1), host(2), port, 5, 9)));
@@ -346,7 +347,7 @@ async fn the_reads_of_a_page_share_one_pin() {
 
 #[tokio::test]
 async fn a_campaign_is_never_read_under_the_lock() {
-    let fleet = Fleet::at(&["a", "b", "c", "d"]);
+    let fleet = fleet_at(&["a", "b", "c", "d"]);
     let mut feeds = [1, 2, 3, 4].map(|sensor| fleet.feed(sensor));
     let (client, node) = Client::of(Fake {
         state: fleet.state.into(),
@@ -411,7 +412,7 @@ async fn matches_that_are_carried_over_equal_new_ones() {
 
 #[tokio::test]
 async fn a_rare_filter_pages_through_all_of_its_devices_in_order() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     let mut feed = fleet.feed(1);
     for block in 0..20 {
         let mac = |station| format!("00:1b:21:00:{block:02x}:{station:02x}");
@@ -512,7 +513,7 @@ async fn a_prepared_page_leaves_its_first_visitor_no_scan() {
 
 #[tokio::test]
 async fn all_scopes_share_one_scan_for_detection_coverage() {
-    let state = Fleet::at(&["north", "south"]).state.into();
+    let state = fleet_at(&["north", "south"]).state.into();
     let (client, node) = Client::of(Fake { state, ..fake() });
     let north = client.granted("viewer", &json!({"sites": ["north"]})).await;
     let all = rows(&client, "detection/coverage").await;

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 use wardmesh_domain::state::testkit::sensor;
+use wardmesh_inventory::testkit::apply_and_classify;
 
 use super::fake::{Client, client, fake};
 
@@ -249,7 +250,7 @@ async fn a_node_with_many_devices_is_ready_once_its_index_is_built() {
     use wardmesh_domain::state::testkit::{Fleet, sighting};
     let node = fake();
     let state = node.state.lock().clone();
-    let mut fleet = Fleet { now: state.at(), state };
+    let mut fleet = Fleet { step: apply_and_classify, now: state.at(), state };
     fleet.enrol(3, "north");
     fleet.open(3, 3, &[]);
     let mut feed = fleet.feed(3);

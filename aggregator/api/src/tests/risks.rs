@@ -5,10 +5,11 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
-use wardmesh_analysis::device_journal::DeviceJournal;
 use wardmesh_common::event::{Event, Peer};
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::testkit::{Dice, Feed, Fleet, from_ip, says};
+use wardmesh_inventory::device_journal::DeviceJournal;
+use wardmesh_inventory::testkit::{fleet_at, fleet_of_version};
 
 use super::fake::{Answer, Client, Fake, fake};
 
@@ -48,7 +49,7 @@ impl Hospital {
     }
 
     pub(super) fn new() -> Self {
-        Self::of(Fleet::at(&["north", "south"]))
+        Self::of(fleet_at(&["north", "south"]))
     }
 
     pub(super) fn hear(&mut self, site: usize, event: Event) {
@@ -147,7 +148,7 @@ async fn each_factor_moves_the_score_as_documented() {
 
 #[tokio::test]
 async fn weights_are_validated_and_need_the_upgrade() {
-    let hospital = Hospital::of(Fleet::of_version(1, &["north", "south"]));
+    let hospital = Hospital::of(fleet_of_version(1, &["north", "south"]));
     for body in [json!({"internet": 101}), json!({"internet": 0.5}), json!({"intrenet": 1})] {
         assert!(matches!(hospital.try_patch("risks/weights", body).await.status, 400 | 422));
     }

@@ -6,14 +6,14 @@ use axum::body::{Body, to_bytes};
 use axum::http::Request;
 use serde_json::json;
 use tower::ServiceExt;
-use wardmesh_domain::profiling::Profiler;
 use wardmesh_domain::state::command::{Action, Command};
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::testkit::{Fleet, tenant};
+use wardmesh_inventory::profiling::Profiler;
+use wardmesh_inventory::testkit::{fleet_at, fleet_of_version};
 
 use super::fake::{Answer, Client, Fake, TOKEN, client, fake};
-use crate::access::SignInSettings;
-use crate::access::hash;
+use crate::access::{SignInSettings, hash};
 use crate::http::session::csrf_token;
 
 const SIGN_IN: &str = "/console/sign-in";
@@ -83,7 +83,7 @@ pub(super) fn advance(fake: &Fake, span: Duration) {
 
 /// A node that starts from another one's snapshot.
 pub(super) fn replica(of: &Fake) -> Fake {
-    let mut fleet = Fleet::at(&[]);
+    let mut fleet = fleet_at(&[]);
     std::mem::swap(&mut fleet.state, &mut of.state.lock());
     fleet.restart();
     Fake { state: fleet.state.into(), ..fake() }
@@ -250,7 +250,7 @@ async fn a_session_has_the_role_and_sites_of_its_token() {
 
 #[tokio::test]
 async fn sign_in_explains_that_the_cluster_needs_an_upgrade() {
-    let state = Fleet::of_version(1, &["north"]).state.into();
+    let state = fleet_of_version(1, &["north"]).state.into();
     let (client, _) = Client::of(Fake { state, founder: Some(hash(TOKEN)), ..fake() });
     assert!(client.fetch(SIGN_IN).await.text.contains("wardmesh cluster upgrade"));
     assert_eq!(post(&client, SIGN_IN, &[], &format!("token={TOKEN}")).await.status, 409);

@@ -7,8 +7,8 @@ use axum::http::Request;
 use serde_json::{Value, json};
 use wardmesh_common::event::{Counter, Event, Party};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::testkit::{Fleet, at, says};
-use wardmesh_domain::state::testkit::{flow, host};
+use wardmesh_domain::state::testkit::{Fleet, at, flow, host, says};
+use wardmesh_inventory::testkit::{fleet_at, fleet_of_version};
 use wardmesh_store::rollups::Rollups;
 
 use super::fake::{Answer, Client, Fake, fake, store};
@@ -36,7 +36,7 @@ impl Ward {
     }
 
     async fn at(now: Timestamp, flows: &[Event]) -> Self {
-        let (mut fleet, rollups) = (Fleet::at(&["north", "south"]), Rollups::default());
+        let (mut fleet, rollups) = (fleet_at(&["north", "south"]), Rollups::default());
         fleet.now = now;
         let arp = |number| Event {
             device: host(number),
@@ -76,7 +76,7 @@ impl Ward {
     /// Runs the traffic rules. Returns the sorted titles of a rule's findings.
     async fn findings(&self, rule: &str) -> Vec<String> {
         let evaluate = || {
-            wardmesh_analysis::behaviours::Monitor::of_history()
+            wardmesh_detection::behaviours::Monitor::of_history()
                 .round(self.fake.rollups.as_ref().unwrap(), || self.fake.state.lock())
                 .unwrap()
                 .actions
@@ -291,7 +291,7 @@ async fn a_vendors_window_follows_daylight_saving_time_in_its_zone() {
     unknown.is_problem(400, "invalid-body");
     assert!(unknown.text.contains("'Europe/Berln' is no IANA time zone"), "{}", unknown.text);
 
-    let (old, _) = Client::of(Fake { state: Fleet::of_version(4, &[]).state.into(), ..fake() });
+    let (old, _) = Client::of(Fake { state: fleet_of_version(4, &[]).state.into(), ..fake() });
     let early = set(&old, "Europe/Berlin").await;
     assert!(early.status == 409 && early.text.contains("cluster upgrade"), "{}", early.text);
     assert_eq!(set(&old, "+01:00").await.status, 200);

@@ -4,6 +4,7 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::json;
 use wardmesh_domain::state::testkit::Fleet;
+use wardmesh_inventory::testkit::fleet_of_version;
 
 use super::fake::{Answer, Client, Fake, fake};
 
@@ -11,7 +12,7 @@ const LIST: &str = "Asset Tag,Model,As of\nCE-1,Aerolo,2026-01-02\n";
 const ADVISORY: &str = include_str!("../../../golden/advisories/remedy.json");
 
 fn cluster(version: u16) -> Fake {
-    Fake { state: Fleet::of_version(version, &["north"]).state.into(), ..fake() }
+    Fake { state: fleet_of_version(version, &["north"]).state.into(), ..fake() }
 }
 
 async fn send(client: &Client, request: &str, body: &str) -> Answer {

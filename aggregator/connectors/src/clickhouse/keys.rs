@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use siphasher::sip::SipHasher13;
-use wardmesh_analysis::indicators::{Ioc, observables};
 use wardmesh_common::event::Event;
 use wardmesh_common::indicator::Indicator;
+use wardmesh_detection::indicators::{Ioc, observables};
 
 use super::filter::list;
 

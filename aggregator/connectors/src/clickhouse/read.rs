@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use wardmesh_analysis::hunts::end_of;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
+use wardmesh_detection::hunts::end_of;
 use wardmesh_domain::state::resources::shipped::{SPAN_EVENTS_MAX, Span};
 use wardmesh_store::{EVENTS_PER_PAGE_MAX, EventPage, EventQuery, EventRef};
 

@@ -8,6 +8,7 @@ use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::effects::AppliedBatch;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::testkit::{Fleet, at, from_ip, says, sensor, site, tenant};
+use wardmesh_inventory::testkit::fleet_at;
 use wardmesh_store::{EventQuery, EventRef, StoredEvent};
 
 use super::coverage::{Cause, Missing, first_free, holes};
@@ -202,7 +203,7 @@ fn a_newer_setting_goes_only_to_a_server_that_has_it() {
 
 #[test]
 fn spans_count_once_join_within_an_hour_and_expire() {
-    let mut fleet = Fleet::at(&["a"]);
+    let mut fleet = fleet_at(&["a"]);
     for span in [
         span(5, 9, 0),
         span(5, 9, 0),
@@ -260,7 +261,7 @@ fn windows_divide_large_spans_and_join_small_ones() {
 
 #[test]
 fn the_finding_precedes_expiry_and_resolves_after_catching_up() {
-    let mut fleet = Fleet::at(&["a"]);
+    let mut fleet = fleet_at(&["a"]);
     // Age in seconds, share of the archive, seconds of failure.
     for (age, share, failing, is_open) in [
         (20, 0.1, Some(20), false),

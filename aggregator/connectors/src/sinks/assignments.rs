@@ -3,9 +3,8 @@
 //! One message goes to all who may open its subject, so it holds only what each of them may read.
 
 use serde_json::json;
-use wardmesh_analysis::findings;
-use wardmesh_analysis::guides;
 use wardmesh_common::id::{FindingId, SiteId};
+use wardmesh_detection::{findings, guides};
 use wardmesh_domain::documents::Person;
 use wardmesh_domain::state::audit::AuditEntry;
 use wardmesh_domain::state::detection::changes::{Change, Changed};

@@ -7,15 +7,15 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use siphasher::sip::SipHasher13;
-use wardmesh_analysis::cmms::keys;
-use wardmesh_analysis::cmms::units::{Inputs, Units};
-use wardmesh_analysis::exposures::{
-    Assessed, Catalogue, Equipment, Matcher, Rated, Standing, Urgency,
-};
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_domain::state::detection::announced::{Announced, ExposureDelta, NewExposure, Unit};
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::{State, Stored};
+use wardmesh_inventory::cmms::keys;
+use wardmesh_inventory::cmms::units::{Inputs, Units};
+use wardmesh_vulnerabilities::exposures::{
+    Assessed, Catalogue, Equipment, Matcher, Rated, Standing, Urgency,
+};
 
 /// The limits of one message. Further units go into further messages; the advisory lists further CVEs.
 const UNITS_MAX: usize = 64;

@@ -6,21 +6,20 @@ use data_encoding::HEXLOWER;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 use url::form_urlencoded::byte_serialize;
-use wardmesh_analysis::exposures::Urgency;
-use wardmesh_analysis::findings::{self, FindingFacts, Host};
-use wardmesh_analysis::guides;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_detection::findings::{self, FindingFacts, Host};
+use wardmesh_detection::guides;
 use wardmesh_domain::documents::{Deadlines, Person, find};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::audit::AuditEntry;
 use wardmesh_domain::state::detection::announced::{NewExposure, Unit};
 use wardmesh_domain::state::detection::changes::{Change, FindingChange, Transition};
 use wardmesh_domain::state::detection::findings::{Finding, Severity, Status};
-use wardmesh_domain::state::inventory::devices::Device;
-
 use wardmesh_domain::state::detection::notices::{Notice, Occasion};
 use wardmesh_domain::state::detection::steps::CHANGE;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_vulnerabilities::exposures::Urgency;
 
 use super::exposures::split_remedy;
 use super::feed::Reader;

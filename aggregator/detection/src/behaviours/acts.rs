@@ -6,10 +6,10 @@ use std::ops::RangeInclusive;
 
 use wardmesh_common::domain_name::owned_domain;
 use wardmesh_common::net::Transport;
+use wardmesh_inventory::flows::Host;
 use wardmesh_store::rollups::{End, Row};
 
 use super::tools::tool;
-use crate::flows::Host;
 
 pub(super) const MB: u64 = 1_000_000;
 

@@ -1,15 +1,18 @@
 //! The hosts that look after others, which are proposed once for the role `administration`.
 
 use std::collections::{BTreeMap, HashMap};
+use std::net::IpAddr;
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
-use wardmesh_domain::state::detection::alerts::{Alert, Alerts};
+use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
+use wardmesh_domain::state::detection::finding_devices;
 use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::settings::HostRole;
 use wardmesh_domain::state::{Feature, State};
-use wardmesh_domain::uses::site_of;
+use wardmesh_inventory::uses::site_of;
 use wardmesh_store::rollups::{HOUR, Row};
 
 use super::Fleet;
@@ -18,7 +21,6 @@ use super::baseline::Baseline;
 use super::disputes::Subject;
 use super::hosts::Host;
 use super::roles::Role;
-use crate::questions::administration::{key, open, unlisted};
 
 /// The hosts that a usual administration host looks after, and the earliest ones that are kept.
 const ADMINISTERED_MIN: usize = 3;
@@ -124,7 +126,9 @@ impl Fleet {
             let period = self.baseline.period(site);
             let has_learned = period.learned().is_some_and(|end| end.since(period.last) <= HOUR);
             match state.finding_of(tenant, &key(site)) {
-                Some(known) if known.status.is_pending() && open(state, tenant, site).is_none() => {
+                Some(known)
+                    if known.status.is_pending() && proposed(state, tenant, site).is_empty() =>
+                {
                     alerts.clear.push(key(site));
                 }
                 None if has_learned && self.proposed.insert(site.clone()) => {
@@ -134,4 +138,39 @@ impl Fleet {
             }
         }
     }
+}
+
+/// The finding that holds the proposal.
+fn key(site: &SiteId) -> AlertKey {
+    AlertKey::new("risky-habits", Some(site.clone()), "administration")
+}
+
+/// A device's latest address, unless that has a role which covers it already.
+fn unlisted(state: &State, tenant: &TenantId, site: &SiteId, id: DeviceId) -> Option<IpAddr> {
+    let device = state.shown_device(tenant, id)?;
+    let ip = device.ips.iter().max_by_key(|own| (own.ip.is_ipv4(), own.last_seen))?.ip;
+    let roles = [HostRole::Administration, HostRole::Scanner];
+    state.authorisation(tenant, site, &roles, ip).is_none().then_some(ip)
+}
+
+pub struct ProposedHost {
+    pub id: DeviceId,
+    pub ip: IpAddr,
+    pub reason: String,
+}
+
+/// The hosts of a site's pending proposal that are not listed yet.
+pub fn proposed(state: &State, tenant: &TenantId, site: &SiteId) -> Vec<ProposedHost> {
+    let finding =
+        state.finding_of(tenant, &key(site)).filter(|one| state.status_of(one).is_pending());
+    let members =
+        finding.into_iter().flat_map(|one| state.members_of(one, finding_devices::Role::Affected));
+    let hosts = members.filter_map(|(id, member)| {
+        Some(ProposedHost {
+            id,
+            ip: unlisted(state, tenant, site, id)?,
+            reason: member.detail.clone(),
+        })
+    });
+    hosts.collect()
 }

@@ -10,6 +10,7 @@ use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::sensing::sites::Site;
 use wardmesh_domain::state::{State, Stored};
+use wardmesh_inventory::flows;
 use wardmesh_store::rollups::{DAY, Row};
 
 use super::acts::{self, Act, Object, Service, Topic};
@@ -18,7 +19,6 @@ use super::concerns::CommonWith;
 use super::disputes::{Disputes, Subject};
 use super::hosts::{Host, hash};
 use super::roles::Role;
-use crate::flows;
 
 /// Something that began after the learning period is new for this long.
 pub(super) const NEW_FOR: Duration = DAY.saturating_mul(3);

@@ -11,6 +11,7 @@ use wardmesh_domain::state::detection::alerts::{Alerts, Endpoint};
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::detection::settings::HostRole;
 use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_inventory::summary::display_name;
 use wardmesh_store::rollups::{DAY, End};
 
 use super::acts::{Object, Topic};
@@ -21,7 +22,6 @@ use super::hosts::{Host, Hosts, model_or_class};
 use super::roles::Role;
 use super::statements::Statement;
 use super::{Excuses, Fleet, Sources};
-use crate::summary::display_name;
 
 pub(super) struct Case<'a> {
     pub(super) state: &'a State,

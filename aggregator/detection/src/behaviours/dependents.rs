@@ -7,20 +7,19 @@ use std::time::Duration;
 use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::listed;
-
 use wardmesh_domain::correlate::catalogue;
-use wardmesh_domain::profiling::explain;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::Alert;
 use wardmesh_domain::state::detection::steps::HARM;
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_inventory::flows::dependents::{Dependents, has_history};
+use wardmesh_inventory::host_kinds::{class_noun, is_care_device, is_care_host, plural};
+use wardmesh_inventory::profiling::explain;
+use wardmesh_inventory::summary::built_in;
 use wardmesh_store::rollups::{DAY, Query};
 
 use super::Sources;
 use crate::findings::{DEPENDENTS, NO_DEPENDENTS, SOURCE_DEPENDENTS, device_within, traffic};
-use crate::flows::dependents::{Dependents, has_history};
-use crate::host_kinds::{class_noun, is_care_device, is_care_host, plural};
-use crate::summary::built_in;
 
 /// A device that has not called a host for this long does not depend on it.
 const HISTORY: Duration = DAY.saturating_mul(14);

@@ -12,6 +12,7 @@ use wardmesh_domain::state::detection::expectations::{TARGET, TARGET_SEPARATOR};
 use wardmesh_domain::state::detection::finding_devices::Role;
 use wardmesh_domain::state::detection::findings::{Finding, Severity};
 use wardmesh_domain::state::detection::handling::Verdict;
+use wardmesh_inventory::flows::Host;
 
 use super::Sources;
 use super::acts::{Object, Topic, destination, lower};
@@ -19,7 +20,6 @@ use super::concerns::{BULK_DICOM, NEW_PEER, NEW_SERVICE, VOLUME};
 use super::hosts::hash;
 use super::late_classes::Outdated;
 use crate::findings::{began, traffic};
-use crate::flows::Host;
 
 /// A sensor's signal comes a little after the first packets of its act.
 const SLACK: Duration = Duration::from_mins(1);

@@ -11,13 +11,13 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::resources::segmentation::Direction;
+use wardmesh_inventory::flows::Host;
+use wardmesh_inventory::services::call::Call;
 use wardmesh_store::rollups::{Counts, DAY, Row, floor};
 
 use super::acts::{self, Object, Service, Topic};
 use super::disputes::{Disputes, Subject};
 use super::sweeps;
-use crate::flows::Host;
-use crate::segmentation::Call;
 
 /// A connection to a bare address lasts from this time on. A web page may stay open for longer.
 pub(super) const LASTING_MIN: Duration = Duration::from_mins(30);

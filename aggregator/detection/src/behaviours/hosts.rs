@@ -6,17 +6,17 @@ use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::look_alikes::registrant;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_inventory::host_kinds::{is_a, is_proxy};
+use wardmesh_inventory::identity::provisional::is_provisional;
+use wardmesh_inventory::look_alikes::registrant;
 use wardmesh_store::rollups::End;
 
 use super::Sources;
 use super::roles::Role;
-use crate::host_kinds::{is_a, is_proxy};
-use crate::identity::provisional::is_provisional;
 
 /// How long a device is not looked up again, and how long a new one may wait for its class.
 const KEPT: Duration = Duration::from_hours(1);

@@ -1,19 +1,19 @@
 //! A known MAC address with another system behind it.
 
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::profiling::reclassified;
 use wardmesh_domain::state::detection::alerts::Alert;
 use wardmesh_domain::state::detection::expectations::TARGET;
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::facts::DNS_NAME;
-use wardmesh_domain::uses::holders::{family, plain_name};
+use wardmesh_inventory::profiling::reclassified;
+use wardmesh_inventory::summary::built_in;
+use wardmesh_inventory::uses::holders::{family, plain_name};
 
 use super::acts::{Object, Topic};
 use super::baseline::{Among, Key};
 use super::case::Case;
 use super::statements::Report;
-use crate::summary::built_in;
 
 const RULE: &str = "device-impersonation";
 

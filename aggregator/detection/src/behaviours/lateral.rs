@@ -6,6 +6,7 @@ use std::time::Duration;
 use wardmesh_domain::state::detection::alerts::Alert;
 use wardmesh_domain::state::detection::expectations::TARGET;
 use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_inventory::flows::Host;
 use wardmesh_store::rollups::DAY;
 
 use super::acts::{Object, SHARE, Topic};
@@ -18,7 +19,6 @@ use super::concerns::{
 use super::roles::Role;
 use super::statements::{Report, Statement, amount, some, span};
 use super::weighing::{Deed, SPREAD_MIN, Verdict};
-use crate::flows::Host;
 
 /// From this many failures on, guessing is as grave as spraying.
 const GUESSES_MIN: u64 = 500;

@@ -28,7 +28,8 @@ use wardmesh_domain::state::detection::steps::AMOUNT;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::sensing::sites::Site;
 use wardmesh_domain::state::{State, Stored};
-use wardmesh_domain::uses::{Uses, fellow_machines};
+use wardmesh_inventory::summary::DeviceSummary;
+use wardmesh_inventory::uses::{Uses, fellow_machines};
 use wardmesh_store::rollups::{DAY, End, Grain, HOUR, Query, Rollups, Row, Scanned, floor};
 
 use self::answers::Answers;
@@ -43,11 +44,10 @@ use self::sessions::RemoteAccess;
 use self::silence::Pulses;
 use self::sweeps::Attempts;
 use self::volumes::Volumes;
-use crate::summary::DeviceSummary;
 
 mod access;
 mod acts;
-mod administrators;
+pub mod administrators;
 mod answers;
 mod baseline;
 mod case;

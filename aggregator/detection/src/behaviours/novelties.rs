@@ -8,6 +8,7 @@ use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::detection::steps::RELATION;
+use wardmesh_inventory::flows::Host;
 
 use super::acts::{Object, Service, Topic};
 use super::case::Case;
@@ -20,7 +21,6 @@ use super::sending::receiver;
 use super::statements::{Statement, mark_change};
 use super::sweeps::Scans;
 use super::weighing::Verdict;
-use crate::flows::Host;
 
 /// The member of `detail` that names the rule which reports the same connection.
 const PART_OF: &str = "part_of";

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use wardmesh_domain::state::detection::settings::HostRole;
+use wardmesh_inventory::flows::Host;
 
 use super::acts::{MB, Object, Topic};
 use super::baseline::{Among, Key};
@@ -14,7 +15,6 @@ use super::concerns::{
 use super::history::Use;
 use super::statements::{Report, Statement, add_amounts, amount, span};
 use super::weighing::Verdict;
-use crate::flows::Host;
 
 /// Without a sensor's report of the intervals, a device's calls are a beacon if they recur in this many hours.
 const HOURS_MIN: u32 = 6;

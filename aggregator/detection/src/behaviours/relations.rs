@@ -4,6 +4,10 @@ use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::detection::settings::HostRole;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::resources::segmentation::Direction;
+use wardmesh_inventory::flows;
+use wardmesh_inventory::services::call::Call;
+use wardmesh_inventory::services::needs::{self, Counterpart};
+use wardmesh_inventory::services::{administration, protocols};
 use wardmesh_store::rollups::{HOUR, Row};
 
 use super::acts::{Object, Service, Topic, destination};
@@ -15,10 +19,7 @@ use super::history::{Contact, Use};
 use super::hosts::Host;
 use super::roles::Role;
 use super::weighing::{Deed, Target};
-use crate::flows;
 use crate::remote_access::{self, Verdict};
-use crate::segmentation::needs::{self, Counterpart};
-use crate::segmentation::{Call, administration, protocols};
 
 /// The protocols in which the sensor would see harm, or which can do none.
 const READABLE: [&str; 8] = ["astm", "dicom", "dns", "hl7", "ipp", "ntp", "poct1a", "syslog"];

@@ -7,7 +7,7 @@ use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::alerts::{Alert, Alerts, Facts};
 use wardmesh_domain::state::detection::findings::{Finding, Severity};
-use wardmesh_domain::uses::{self, Shared, Use};
+use wardmesh_inventory::uses::{self, Shared, Use};
 use wardmesh_store::rollups::HOUR;
 
 use super::Sources;

@@ -4,8 +4,7 @@ use wardmesh_common::net::Transport;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::profile::Category;
-
-use crate::host_kinds::{is_a, is_care_device, is_care_host, is_office_host};
+use wardmesh_inventory::host_kinds::{is_a, is_care_device, is_care_host, is_office_host};
 
 /// ESXi, Hyper-V's console, Proxmox VE and libvirt.
 const HYPERVISOR_PORTS: [u16; 4] = [902, 2_179, 8_006, 16_509];

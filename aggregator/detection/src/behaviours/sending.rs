@@ -6,6 +6,7 @@ use std::time::Duration;
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
+use wardmesh_inventory::flows::Host;
 use wardmesh_store::rollups::{DAY, HOUR, Row};
 
 use super::acts::{MB, Object, Topic, destination};
@@ -18,7 +19,6 @@ use super::history::{Series, Use, add_sent};
 use super::late_classes::UNCLASSIFIED;
 use super::statements::{Report, amount};
 use super::weighing::Deed;
-use crate::flows::Host;
 
 /// Days are compared only after every weekday was seen.
 const DAILY_BASELINE_MIN: Duration = DAY.saturating_mul(7);

@@ -12,13 +12,13 @@ use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Endpoint};
 use wardmesh_domain::state::detection::expectations::{TARGET, TARGET_SEPARATOR};
 use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_inventory::cmms::units::{Inputs, Units};
 use wardmesh_store::rollups::{Counts, DAY, Grain, HOUR, Query, Row};
 
 use super::baseline::Baseline;
 use super::hosts::{Host, model_or_class};
 use super::statements::span;
 use super::{Sources, WINDOW, sweeps};
-use crate::cmms::units::{Inputs, Units};
 
 const RULE: &str = "devices-silent";
 

@@ -262,7 +262,7 @@ impl Case<'_> {
         let mut used = Use::of_total(&total);
         // Addresses that it usually tries were left out, so the rest is new however long the scan takes.
         used.first = used.first.max(self.since);
-        let object = Object::Host(crate::flows::Host::from(&peer));
+        let object = Object::Host(wardmesh_inventory::flows::Host::from(&peer));
         let verdicts =
             self.weigh(vec![Deed::new(concern, Topic::Scan, &object, &used, self.since)]);
         let report = report(&span(total.counts.last.since(used.first)));
@@ -299,7 +299,7 @@ impl Case<'_> {
         alert.set_detail("normal", "It had not used these ports before");
         add_amounts(&mut alert, [("ports", tried.len() as u64), ("unanswered", closed as u64)]);
         alert.targets = vec![(ip, closed < tried.len())];
-        let target = crate::flows::Host::from(&peer).to_string();
+        let target = wardmesh_inventory::flows::Host::from(&peer).to_string();
         (!self.is_scan_excused(&PORT_SCAN, &target, &alert)).then_some(alert)
     }
 

@@ -1,9 +1,9 @@
-//! Single rules, each with a table of cases. [`crate::ward`] explains the rows.
+//! Single rules, each with a table of cases. [`wardmesh_inventory::ward`] explains the rows.
 
 use wardmesh_domain::state::testkit::tenant;
+use wardmesh_inventory::ward::Ward;
 
 use super::Monitor;
-use crate::ward::Ward;
 
 const HOSTS: &str = "
     pc-1        10.0.3.1   workstation

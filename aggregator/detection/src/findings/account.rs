@@ -14,9 +14,9 @@ use wardmesh_domain::state::detection::alerts::Endpoint;
 use wardmesh_domain::state::detection::findings::{Finding, Severity};
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_inventory::host_kinds::{is_a, is_care_device, is_care_host};
 
 use super::{FindingFacts, Host, Step, began, traffic};
-use crate::host_kinds::{is_a, is_care_device, is_care_host};
 
 /// The members of a finding's `detail` with the medical devices that depend on its peer and on its source.
 pub const DEPENDENTS: &str = "dependents";

@@ -7,11 +7,11 @@ use serde_json::Value;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{FeedIndicator, FeedIndicators};
 use wardmesh_domain::state::detection::hunts::{LIST_BYTES_MAX, LIST_ENTRIES_MAX};
+use wardmesh_inventory::keys::key_of;
 
 use super::listing::{self, Listing};
 use super::stix::{self, Version};
 use super::{IndicatorList, Remarks};
-use crate::lists::key_of;
 
 /// The values of one STIX indicator, so that each part fits a document.
 const INDICATOR_BYTES_MAX: usize = 64 << 10;

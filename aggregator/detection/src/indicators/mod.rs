@@ -14,7 +14,6 @@ use wardmesh_domain::state::detection::hunts::{LIST_BYTES_MAX, LIST_ENTRIES_MAX}
 use wardmesh_domain::state::detection::indicator_terms::Terms;
 
 use self::listing::Listing;
-use super::files;
 
 mod entry;
 pub mod feed;
@@ -82,7 +81,7 @@ impl IndicatorList {
     /// # Errors
     /// The file is unreadable or has no usable indicator, or the list is too long.
     pub fn add_file(&mut self, bytes: &[u8]) -> Result<(), String> {
-        let content = files::text(bytes).map_err(|cause| cause.to_string())?;
+        let content = wardmesh_files::text(bytes).map_err(|cause| cause.to_string())?;
         let start = content.trim_start();
         if start.starts_with('<') {
             return Err("XML and HTML are not supported; export STIX 2 or MISP as JSON".to_owned());
@@ -90,8 +89,9 @@ impl IndicatorList {
         if start.starts_with('{')
             || start.strip_prefix('[').is_some_and(|rest| rest.trim_start().starts_with(['{', '"']))
         {
-            return self
-                .add_json(&files::json(content.as_bytes()).map_err(|cause| cause.to_string())?);
+            return self.add_json(
+                &wardmesh_files::json(content.as_bytes()).map_err(|cause| cause.to_string())?,
+            );
         }
         self.add_source(|list| text::read(&content, list))
     }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use wardmesh_files::lines;
+
 use super::{IndicatorList, entry};
-use crate::files::lines;
 
 /// Headings of the columns that hold indicators, without case, spaces and punctuation.
 const HEADINGS: [&str; 20] = [

@@ -16,9 +16,8 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::resources::remote_access::VendorApproval;
+use wardmesh_inventory::flows::{Host, TOTALS_MAX};
 use wardmesh_store::rollups::{End, Row};
-
-use super::flows::{Host, TOTALS_MAX};
 
 pub mod window;
 

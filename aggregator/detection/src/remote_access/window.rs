@@ -7,8 +7,7 @@ use jiff::SignedDuration;
 use jiff::civil::{Date, DateTime};
 use jiff::tz::{Offset, TimeZone};
 use wardmesh_common::time::Timestamp;
-
-use crate::local_time;
+use wardmesh_inventory::local_time;
 
 const DAYS: [&str; 7] =
     ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];

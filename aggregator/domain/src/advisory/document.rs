@@ -5,10 +5,6 @@ use serde::de::IgnoredAny;
 
 use super::{KnownExploited, Scored};
 
-/// Maximum document size: 50 MiB, which CSAF 2.1 appendix C.1 asks every reader to support. Some
-/// vendors exceed the 15 MB of CSAF 2.0.
-pub const DOCUMENT_BYTES_MAX: usize = 50 << 20;
-
 /// A parsed KEV or EPSS file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Document {

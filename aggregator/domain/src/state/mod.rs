@@ -44,7 +44,7 @@ pub mod vulnerabilities;
 
 pub use actor::CONNECTOR;
 pub use actor::{Scope, Scoped};
-pub(crate) use detection::routine::{is_dock, is_virtual};
+pub use detection::routine::{is_dock, is_virtual};
 
 pub use sensor_totals::SensorTotals;
 pub use storage::record::size_of_record;
@@ -358,7 +358,7 @@ impl State {
         self.core.version >= 3
     }
 
-    pub(crate) const fn is_v4_or_later(&self) -> bool {
+    pub const fn is_v4_or_later(&self) -> bool {
         self.core.version >= 4
     }
 

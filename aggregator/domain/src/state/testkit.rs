@@ -24,7 +24,6 @@ use super::inventory::devices::Device;
 use super::pipeline::flows::COUNTERS;
 use super::receipt::{BatchReceipt, Receipt};
 use crate::correlate::Spell;
-use crate::profiling::Profiler;
 
 /// Seconds after the scene's beginning, 2026-01-05T08:00:00Z.
 pub fn at(seconds: u64) -> Timestamp {
@@ -206,6 +205,12 @@ pub fn step_clock(state: &mut State, seconds: i64) {
 pub struct Fleet {
     pub state: State,
     pub now: Timestamp,
+    /// Applies a command. The inventory's fleets also commit the classifications that follow.
+    pub step: fn(&mut State, &Command) -> Effects,
+}
+
+fn apply_next(state: &mut State, command: &Command) -> Effects {
+    state.apply(state.applied() + 1, command)
 }
 
 impl Fleet {
@@ -216,7 +221,7 @@ impl Fleet {
 
     /// The same, bootstrapped at an apply version.
     pub fn of_version(apply_version: u16, sites: &[&str]) -> Self {
-        let mut fleet = Self { state: State::new(), now: at(86_400) };
+        let mut fleet = Self { state: State::new(), now: at(86_400), step: apply_next };
         let (cluster, key) = (ClusterId([9; 16]), HashKey([7; 16]));
         let action = Action::Found { cluster, key, admin_token: [1; 32] };
         fleet.state.apply(1, &Command { apply_version, at: fleet.now, action });
@@ -229,13 +234,12 @@ impl Fleet {
     }
 
     pub fn apply(&mut self, action: Action) -> Effects {
-        Profiler::following(&self.state).apply(&mut self.state, &Command::new(self.now, action))
+        (self.step)(&mut self.state, &Command::new(self.now, action))
     }
 
     /// Applies one command, without the classifications that the leader would commit after it.
     pub fn apply_alone(&mut self, action: Action) -> Effects {
-        let index = self.state.applied() + 1;
-        self.state.apply(index, &Command::new(self.now, action))
+        apply_next(&mut self.state, &Command::new(self.now, action))
     }
 
     pub fn decide(&mut self, intent: Intent) -> Receipt {

@@ -1,9 +1,9 @@
 //! Reads CSV of any length in pieces that end between rows.
 
 use super::{DELIMITERS, FAULTS_SHOWN, Faults, Sheet};
-use crate::files::header::Header;
-use crate::files::rows::{rows, terminate, unified};
-use crate::files::{Choices, FILE_BYTES_MAX, FileError, Headings, Stream};
+use crate::header::Header;
+use crate::rows::{rows, terminate, unified};
+use crate::{Choices, FILE_BYTES_MAX, FileError, Headings, Stream};
 
 /// Several rows of the greatest length. The first piece is longer, so that all rows of a usual file decide its notation.
 const PIECE_BYTES: usize = 8 << 20;
@@ -22,10 +22,7 @@ fn fill(text: &mut String, stream: &mut Stream<'_>, bytes: usize) -> Result<bool
 
 impl Sheet {
     /// Finds the header, and holds the first piece.
-    pub(crate) fn open_stream(
-        stream: &mut Stream<'_>,
-        fields: &[Headings<'_>],
-    ) -> Result<Self, Faults> {
+    pub fn open_stream(stream: &mut Stream<'_>, fields: &[Headings<'_>]) -> Result<Self, Faults> {
         let mut text = String::new();
         let has_more = fill(&mut text, stream, FILE_BYTES_MAX)?;
         let header = Header::find(&text, DELIMITERS, fields, &[], &Choices::default(), &[])?;
@@ -34,7 +31,7 @@ impl Sheet {
     }
 
     /// Replaces the rows with those of the next piece. Returns false if there is none.
-    pub(crate) fn advance(&mut self, stream: &mut Stream<'_>) -> Result<bool, Faults> {
+    pub fn advance(&mut self, stream: &mut Stream<'_>) -> Result<bool, Faults> {
         let Some(rest) = self.rest.take() else { return Ok(false) };
         self.earlier_lines += memchr::memchr_iter(b'\n', self.text.as_bytes()).count();
         self.text = rest;

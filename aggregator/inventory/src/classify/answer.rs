@@ -1,9 +1,10 @@
 //! The classifier's output.
 
+use wardmesh_domain::state::inventory::evidence;
+
 use super::claim::{Claim, Field};
 use super::classes::ClassTraits;
 use super::{Input, Knowledge, decide};
-use crate::state::inventory::evidence;
 
 /// The criticality of a life-support product whose class has a lower one.
 const LIFE_SUPPORT: u16 = 900;

@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde::Deserialize;
-use wardmesh_common::advisory::Maker;
+use wardmesh_domain::advisory::Maker;
 
 use super::pattern::Literals;
 use super::vendors::{is_brand_of, is_filler};

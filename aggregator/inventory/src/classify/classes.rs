@@ -3,7 +3,7 @@
 use serde::Deserialize;
 
 use super::Knowledge;
-pub use crate::state::inventory::profile::Category;
+pub use wardmesh_domain::state::inventory::profile::Category;
 
 /// Bounds a walk up the parents, which two imported packs could join into a cycle.
 const DEPTH_MAX: usize = 8;

@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 
 use serde::Deserialize;
-use wardmesh_common::fingerprint::File;
+use wardmesh_domain::fingerprint::File;
+use wardmesh_domain::packs;
 
 use super::claim::Field;
 use super::knowledge::{BUILT_IN, Document, Layer};
 use super::pattern::Pattern;
 use super::recog::Fingerprints;
 use super::rules::{Rule, check_confidence};
-use crate::packs;
-pub use crate::state::resources::packs::{PACK_BYTES_MAX, PACKS_MAX};
+pub use wardmesh_domain::state::resources::packs::{PACK_BYTES_MAX, PACKS_MAX};
 
 /// The number of regular expressions in one pack. A case counts once for each key of its rule.
 const PATTERNS_MAX: usize = 4_096;

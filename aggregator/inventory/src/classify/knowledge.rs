@@ -5,6 +5,7 @@ use std::sync::{Arc, LazyLock};
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use wardmesh_domain::packs::Attribute;
 
 use super::catalogue::{Catalogue, Product, Vendor};
 use super::claim::Claim;
@@ -16,7 +17,6 @@ use super::recog::{Fingerprints, Vocabulary};
 use super::rules::{Hit, Rule, Rules};
 use super::vendors::Interfaces;
 use super::{enterprises, version1};
-use crate::packs::Attribute;
 
 /// The name and text of a file in `knowledge/`.
 macro_rules! embed {

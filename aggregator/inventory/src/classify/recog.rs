@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use wardmesh_common::fingerprint::{Fault, File, Pack};
+use wardmesh_domain::fingerprint::{Fault, File, Pack};
 
 use super::claim::{Claim, Field};
 use super::input::Fact;

@@ -3,11 +3,11 @@
 use std::borrow::Cow;
 
 use serde::Deserialize;
+use wardmesh_domain::packs::Registrant;
 
 use super::Knowledge;
 use super::claim::{Claim, Field};
 use super::input::OUI_VENDOR;
-use crate::packs::Registrant;
 
 const LEGAL_FORMS: [&str; 29] = [
     "a/s",

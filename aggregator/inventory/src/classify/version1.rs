@@ -3,9 +3,10 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use wardmesh_domain::packs::{Attribute, PACK};
+
 use super::claim::{Claim, Field};
 use super::input::{Fact, Input, Stored};
-use crate::packs::{Attribute, PACK};
 
 /// Keys of the frozen pack for which `knowledge/rules/` has more careful rules.
 const SUPERSEDED: [&str; 11] = [

@@ -1,10 +1,10 @@
 //! The columns of an equipment list and their usual headings.
 
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_files::{Choices, Faults, Sheet, plain};
 
-use crate::advisories::words::is_among;
-use crate::files::{Choices, Faults, Sheet, plain};
-use crate::scans::{Format, Scanner};
+use crate::scanner_exports::{Format, Scanner};
+use crate::words::is_among;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Column {

@@ -2,9 +2,8 @@
 
 use std::sync::LazyLock;
 
-use wardmesh_domain::classify::catalogue::without_accent;
-
-use crate::advisories::words::is_among;
+use crate::classify::catalogue::without_accent;
+use crate::words::is_among;
 
 /// Words for accessories, spare parts and test equipment.
 const ACCESSORIES: &str = "accessory adapter adaptor arm bag battery bracket cable cart cassette chair charger chiller circuit coil compressor \
@@ -110,9 +109,8 @@ pub(super) fn is_namesake(class: &str, context: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use wardmesh_domain::classify::Knowledge;
-
     use super::*;
+    use crate::classify::Knowledge;
 
     #[test]
     fn the_tables_name_known_classes() {

@@ -8,8 +8,7 @@ use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::inventory::assets::Listed;
-use wardmesh_domain::state::inventory::cmms::ListChange;
-use wardmesh_domain::state::inventory::cmms::{Join, Joins, List, Lists, Locator};
+use wardmesh_domain::state::inventory::cmms::{Join, Joins, List, ListChange, Lists, Locator};
 use wardmesh_domain::state::{State, Stored};
 
 use super::import::chunks;
@@ -17,7 +16,7 @@ use super::likeness::is_other_product;
 use super::list::Line;
 use super::matching::Known;
 use super::units::{Inputs, Units};
-use crate::exposures::Unseen;
+use crate::cmms::unseen::Unseen;
 
 /// Joins in one command.
 const JOINS_PER_COMMAND: usize = 1_024;
@@ -71,7 +70,7 @@ fn firmware_labels(inputs: &Inputs, joined: &BTreeMap<DeviceId, DeviceId>) -> Ve
 }
 
 /// The commands that take entries from the devices at their addresses which have turned out to be other products.
-pub(crate) fn releases(state: &State, tenant: &TenantId) -> Vec<Intent> {
+pub fn releases(state: &State, tenant: &TenantId) -> Vec<Intent> {
     let (lists, mut intents) = (state.lists(), Vec::new());
     for list in List::all(state).filter(|list| list.tenant == *tenant) {
         let wrong = lists.entries(tenant, &list.name).filter(|entry| {

@@ -1,16 +1,16 @@
 //! Compares the identifiers and manufacturer of a row with those of a device.
 
-use wardmesh_common::advisory::Maker;
 use wardmesh_common::net::MacAddress;
+use wardmesh_domain::advisory::Maker;
 use wardmesh_domain::state::inventory::assets::Listed;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::{Evidence, Field};
+use wardmesh_files::plain;
 
-use crate::files::plain;
 use crate::summary::built_in;
 
 /// What an interface engine names in HL7 describes the senders, which have their own rows.
-pub(crate) fn is_own(device: &Device, known: &Evidence) -> bool {
+pub fn is_own(device: &Device, known: &Evidence) -> bool {
     !(device.is_hl7_relay() && known.source.as_str().starts_with("hl7."))
 }
 
@@ -38,10 +38,7 @@ pub(super) fn loose(serial: &str) -> String {
 }
 
 /// Whether both sides have MAC addresses and share none. That stops every join by a name or an IP address, of lists and of scans.
-pub(crate) fn are_other_macs(
-    own: &[MacAddress],
-    others: impl IntoIterator<Item = MacAddress>,
-) -> bool {
+pub fn are_other_macs(own: &[MacAddress], others: impl IntoIterator<Item = MacAddress>) -> bool {
     let mut others = others.into_iter().peekable();
     !own.is_empty() && others.peek().is_some() && others.all(|other| !own.contains(&other))
 }
@@ -112,7 +109,7 @@ pub(super) fn are_alike(one: &str, other: &str) -> bool {
 }
 
 /// One spelling of a model for lists, labels and traffic. A short name or a bare number counts only with its vendor.
-pub(crate) fn model_key(vendor: &str, model: &str) -> String {
+pub fn model_key(vendor: &str, model: &str) -> String {
     let [vendor, whole] = [vendor, model].map(plain);
     let name = whole.strip_prefix(&vendor).filter(|rest| !rest.is_empty()).unwrap_or(&whole);
     match name.len() {

@@ -2,23 +2,23 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use crate::annotations;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{ListMapping, ServiceStatement};
 use wardmesh_domain::state::inventory::annotations::{CustomField, Values};
 use wardmesh_domain::state::inventory::assets::{ASSETS_MAX, Listed};
 use wardmesh_domain::state::inventory::cmms::Locator;
 use wardmesh_domain::state::inventory::evidence::{Field, Lifecycle, VALUE_LENGTH_MAX};
+use wardmesh_files::{Choices, Faults, Layout, Notation, Sheet, boolean, plain};
 
 use super::columns::{self, Column};
 use super::mapping::{self, NO_CLASS, Tally, Usage, description_key, unnumbered};
 use super::status::Status;
 use super::system::{Edition, System};
 use super::{device_types, keys, values};
-use crate::advisories::version::is_date;
-use crate::files::{Choices, Faults, Layout, Notation, Sheet, boolean, plain};
+use crate::annotations;
+use crate::classify::Knowledge;
+use crate::version::is_date;
 
 /// Remarks on the cells of one file, which bounds the size of the response.
 const REMARKS_MAX: usize = 200_000;

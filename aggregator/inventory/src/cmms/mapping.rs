@@ -4,14 +4,14 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 
 use wardmesh_common::wording::STATUS_ADVICE;
-use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::classify::catalogue::without_accent;
 use wardmesh_domain::documents::ListMapping;
 use wardmesh_domain::state::inventory::evidence::VALUE_LENGTH_MAX;
+use wardmesh_files::{Choices, plain};
 
 use super::status::Status;
 use super::{columns, values};
-use crate::files::{Choices, plain};
+use crate::classify::Knowledge;
+use crate::classify::catalogue::without_accent;
 
 /// The class of a description that is no device class, such as a wheelchair.
 pub(super) const NO_CLASS: &str = "none";

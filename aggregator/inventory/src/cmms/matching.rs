@@ -11,12 +11,12 @@ use wardmesh_domain::state::inventory::assets::Listed;
 use wardmesh_domain::state::inventory::cmms::{Item, Locator};
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
-use wardmesh_domain::uses::holders::answers_at_address;
 
 use super::likeness::{
     contradicts, evidence, is_other_maker, is_other_product, loose, observed, reports_other_serial,
 };
 use super::list::Line;
+use crate::uses::holders::answers_at_address;
 
 /// Characters of a serial number that two manufacturers may both have issued.
 pub(super) const SHORT: usize = 7;
@@ -138,15 +138,12 @@ impl Known {
         macs.chain(text_keys(listed)).chain(name).any(|key| self.devices.contains_key(&key))
     }
 
-    pub(crate) fn with_mac(&self, mac: MacAddress) -> impl Iterator<Item = &Device> {
+    pub fn with_mac(&self, mac: MacAddress) -> impl Iterator<Item = &Device> {
         self.get(&Key::Mac(mac))
     }
 
     /// The devices that have reported a host name. Where both names have a domain, that must agree too.
-    pub(crate) fn with_host_name<'a>(
-        &'a self,
-        name: &str,
-    ) -> impl Iterator<Item = &'a Device> + use<'a> {
+    pub fn with_host_name<'a>(&'a self, name: &str) -> impl Iterator<Item = &'a Device> + use<'a> {
         let domain = |name: &str| {
             let (_, domain) = name.trim_end_matches('.').split_once('.')?;
             Some(domain.to_lowercase()).filter(|domain| domain != "local")
@@ -350,13 +347,14 @@ fn restore_serial(line: &mut Line, device: &Device) {
 mod tests {
     #![allow(clippy::unwrap_used)]
 
+    use crate::testkit::fleet_at;
     use wardmesh_domain::state::testkit::{Fleet, says};
 
     use super::*;
 
     #[test]
     fn numbers_that_lead_to_two_devices_name_none() {
-        let mut fleet = Fleet::at(&["east"]);
+        let mut fleet = fleet_at(&["east"]);
         let mut feed = fleet.feed(1);
         let (one, other) = ("00:12:21:00:00:01", "00:12:21:00:00:02");
         let said = ["hl7.manufacturer=Acme", "hl7.serial=10042"];

@@ -12,7 +12,7 @@ pub mod differences;
 pub mod import;
 pub mod join;
 pub mod keys;
-pub(crate) mod likeness;
+pub mod likeness;
 pub mod list;
 pub mod mapping;
 pub mod matching;
@@ -22,6 +22,7 @@ mod status;
 pub mod supplement;
 mod system;
 pub mod units;
+pub mod unseen;
 mod values;
 
 pub use columns::is_built_in;

@@ -8,8 +8,8 @@ use wardmesh_domain::state::inventory::evidence::Field;
 
 use super::list::Line;
 use super::supplement::Dates;
-use crate::exposures::Windows;
-use crate::feeds::freshness::iso_date;
+use crate::local_time::iso_date;
+use crate::windows::Windows;
 
 impl Dates<'_> {
     /// Leaves out the system of each row whose device has a newer or more exact one from another list.

@@ -1,7 +1,8 @@
 //! The meaning of a row's status.
 
-use crate::advisories::words::is_among;
-use crate::files::plain;
+use wardmesh_files::plain;
+
+use crate::words::is_among;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Status {

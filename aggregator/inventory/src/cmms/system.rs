@@ -1,7 +1,8 @@
 //! A row's operating system: read from its columns into fields, and named as matching and support dates expect it.
 
-use crate::exposures::Windows;
-use crate::files::plain;
+use wardmesh_files::plain;
+
+use crate::windows::Windows;
 
 /// The first build of Windows 11.
 const WINDOWS_11_FROM: u32 = 22_000;

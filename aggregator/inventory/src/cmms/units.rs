@@ -26,14 +26,15 @@ use wardmesh_domain::state::{State, Stored};
 use super::likeness::model_key;
 use super::service::{self, Statements};
 use super::supplement::{Dates, Details, Versions};
-use crate::exposures::{Entered, Unseen, is_version};
+use crate::cmms::unseen::{Entered, Unseen};
+use crate::version::is_version;
 
 mod classes;
 mod firmware;
 mod grouping;
 
 pub use classes::{ModelClasses, SeenModels};
-pub use firmware::{Firmware, answer_key};
+pub use firmware::{Claim, Dispute, Firmware, ListedVersions, answer_key};
 
 #[derive(Debug)]
 struct Entry {
@@ -84,7 +85,7 @@ impl PartialEq for Entry {
 }
 
 /// Whether two names in lower case are equal, or one is the other without its domain.
-pub(crate) fn is_same_host(one: &str, other: &str) -> bool {
+pub fn is_same_host(one: &str, other: &str) -> bool {
     one == other || one.split('.').next() == Some(other) || other.split('.').next() == Some(one)
 }
 
@@ -207,15 +208,15 @@ impl ListedUnit {
         }
     }
 
-    pub(crate) fn macs(&self) -> impl Iterator<Item = MacAddress> {
+    pub fn macs(&self) -> impl Iterator<Item = MacAddress> {
         self.local_entries().flat_map(Entry::macs)
     }
 
-    pub(crate) fn host_name(&self) -> Option<&str> {
+    pub fn host_name(&self) -> Option<&str> {
         self.local_entries().map(|entry| entry.host_name.as_str()).find(|name| !name.is_empty())
     }
 
-    pub(crate) fn ip(&self) -> Option<IpAddr> {
+    pub fn ip(&self) -> Option<IpAddr> {
         self.local_entries().find_map(|entry| entry.row.locator.ip)
     }
 

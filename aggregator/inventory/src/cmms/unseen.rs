@@ -3,7 +3,6 @@
 use std::str::FromStr;
 use std::sync::Arc;
 
-use sha2::{Digest, Sha256};
 use wardmesh_common::id::{DeviceId, MintedId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::UnitLabels;
@@ -11,6 +10,8 @@ use wardmesh_domain::state::inventory::assets::Listed;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::vulnerabilities::device_dispositions::Treatments;
 use wardmesh_domain::state::vulnerabilities::dispositions::Target;
+
+use crate::keys::key_of;
 
 #[derive(Clone, Debug, Default)]
 pub struct Unseen {
@@ -41,8 +42,7 @@ pub struct Entered {
 impl Unseen {
     /// The ID of a list's entry.
     pub(crate) fn id_of(list: &str, key: &str) -> DeviceId {
-        let hash = Sha256::digest(format!("{list}\0{key}"));
-        DeviceId(MintedId(hash.iter().take(16).fold(0, |id, byte| id << 8 | u128::from(*byte))))
+        DeviceId(MintedId(key_of(&format!("{list}\0{key}"))))
     }
 
     /// The ID that users see, which cannot be mistaken for a device's.

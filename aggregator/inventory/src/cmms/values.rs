@@ -1,10 +1,10 @@
 //! Interprets the cells of an equipment list. An error is the reason why a cell is ignored.
 
 use wardmesh_common::net::MacAddress;
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::inventory::evidence::Criticality;
+use wardmesh_files::{mac, plain};
 
-use crate::files::{mac, plain};
+use crate::classify::Knowledge;
 
 /// Whether a cell stands for a missing value.
 pub(super) fn is_placeholder(cell: &str) -> bool {

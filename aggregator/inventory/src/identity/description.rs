@@ -8,9 +8,9 @@ use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::facts::DNS_NAME;
 use wardmesh_domain::state::inventory::presence::VISIT_GAP;
 use wardmesh_domain::state::inventory::standing::Period;
-use wardmesh_domain::uses::holders;
 
 use crate::summary::built_in;
+use crate::uses::holders;
 
 pub(super) const DICOM_SERIAL: &str = "dicom.serial";
 

@@ -14,7 +14,7 @@ const DAY: Duration = Duration::from_hours(24);
 
 /// Whether a device's medical class, or its claim to one, is provisional.
 /// `attacks` spans the open attack findings whose source it is.
-pub(crate) fn is_provisional(device: &Device, attacks: Option<Period>) -> bool {
+pub fn is_provisional(device: &Device, attacks: Option<Period>) -> bool {
     if device.label_of(Field::Class).is_some() || device.profile().has_category_label() {
         return false;
     }

@@ -12,9 +12,9 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::sharing::{Pair, Parting, Rearrangement, Share, Sharing};
 use wardmesh_domain::state::inventory::standing::LASTING;
-use wardmesh_domain::uses::{self, Shared, Standing, Use, Uses, holders, units};
 
 use super::description::{DICOM_SERIAL, is_serial_number};
+use crate::uses::{self, Shared, Standing, Use, Uses, holders, units};
 
 struct Plan<'a> {
     state: &'a State,

@@ -6,10 +6,10 @@ use std::net::IpAddr;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
+use wardmesh_files::{Choices, Faults, Layout, Sheet, is_blank, mac, plain, text};
 
 use super::expiry::has_expired;
 use super::{ROWS_MAX, SITE, pasted};
-use crate::files::{Choices, Faults, Layout, Sheet, is_blank, mac, plain, text};
 
 const IP: &[&str] = &[
     "ip",
@@ -69,7 +69,7 @@ pub const PER_MAC_DEFAULT: usize = 4;
 
 #[derive(Debug)]
 pub struct Entry {
-    pub(crate) line: usize,
+    pub line: usize,
     pub site: SiteId,
     pub ip: IpAddr,
     pub mac: MacAddress,

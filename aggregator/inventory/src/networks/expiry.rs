@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
-
-use crate::files::{days, is_blank};
+use wardmesh_files::{days, is_blank};
 
 /// A day has ended in every time zone this long after it began in UTC.
 const DAY_EVERYWHERE: Duration = Duration::from_hours(36);

@@ -6,9 +6,9 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::inventory::networks::Network;
+use wardmesh_files::{Choices, Faults, Layout, Sheet, boolean, is_blank, lines, plain, text};
 
 use super::{ROWS_MAX, SITE};
-use crate::files::{Choices, Faults, Layout, Sheet, boolean, is_blank, lines, plain, text};
 
 const PREFIX: &[&str] = &[
     "prefix",

@@ -2,8 +2,9 @@
 
 use std::net::IpAddr;
 
+use wardmesh_files::{days, lines, plain};
+
 use super::addresses::{Cells, UNBOUND, hardware};
-use crate::files::{days, lines, plain};
 
 /// One row for each line that has an address, or for each `lease` block of ISC DHCP.
 pub(super) fn rows(text: &str) -> impl Iterator<Item = (usize, Cells)> {

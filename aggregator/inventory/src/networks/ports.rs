@@ -6,8 +6,7 @@ use std::net::IpAddr;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::switch_ports::{is_uplink, is_virtual};
 use wardmesh_domain::state::inventory::attachments::Attachment;
-
-use crate::files::{lines, mac, text};
+use wardmesh_files::{lines, mac, text};
 
 const ROWS_MAX: usize = 200_000;
 const NAME_LENGTH_MAX: usize = 128;

@@ -5,11 +5,11 @@
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::inventory::networks::Network;
 use wardmesh_domain::state::testkit::{mac, site};
+use wardmesh_files::{Choices, Faults};
 
 use super::addresses::{Addresses, PER_MAC_DEFAULT};
 use super::expiry::has_expired;
 use super::list;
-use crate::files::{Choices, Faults};
 
 fn networks(bytes: &[u8]) -> Result<Vec<Network>, Faults> {
     Ok(list::read(bytes, &Choices::default(), |_| Ok(site("east")))?

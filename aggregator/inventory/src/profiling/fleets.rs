@@ -10,19 +10,19 @@ use std::time::Duration;
 use wardmesh_common::calls::MANY;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::documents::{self, FleetAnswer, LookAlike, Ruling};
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::{Evidence, Field};
+use wardmesh_domain::state::inventory::networks::{Network, SiteNetwork};
+use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_domain::state::inventory::source::Source;
+use wardmesh_domain::state::sensing::sites::Site;
+use wardmesh_domain::state::{State, Stored};
 
 use super::observations::Observation;
 use crate::classify::Knowledge;
 use crate::classify::look_alikes::{AnswerRules, CONFIDENCE, Naming, Traits};
-use crate::documents::{self, FleetAnswer, LookAlike, Ruling};
 use crate::look_alikes::{is_call, naming_service, prefix, registrant, served, services};
-use crate::state::inventory::devices::Device;
-use crate::state::inventory::evidence::{Evidence, Field};
-use crate::state::inventory::networks::{Network, SiteNetwork};
-use crate::state::inventory::profile::Category;
-use crate::state::inventory::source::Source;
-use crate::state::sensing::sites::Site;
-use crate::state::{State, Stored};
 
 /// A host that calls many web servers within this time of its first call is a person's computer. Later, an intruder may cause that.
 const FIRST_DAY: Duration = Duration::from_hours(24);

@@ -1,15 +1,16 @@
 //! Presents a stored device to the classifier.
 
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Evidence;
+use wardmesh_domain::state::inventory::identity::Identity;
+use wardmesh_domain::state::inventory::sharing::Sharing;
+
 use super::fleets::Effect;
 use super::observations::{Kind, Observation, is_observed};
 use super::weighing::weigh;
 use crate::classify::look_alikes::Naming;
 use crate::classify::{Classification, Fact, Input, Knowledge, Service, Stored, classify};
 use crate::look_alikes::registered_name;
-use crate::state::inventory::devices::Device;
-use crate::state::inventory::evidence::Evidence;
-use crate::state::inventory::identity::Identity;
-use crate::state::inventory::sharing::Sharing;
 
 /// Classifies a device with all its labels.
 pub fn explain(knowledge: &Knowledge, device: &Device) -> Classification {

@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use wardmesh_common::id::TenantId;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::resources::packs::StoredPack;
 
 use super::reclassified;
 use crate::classify::{ImportedPack, Knowledge, PackError};
-use crate::state::inventory::devices::Device;
-use crate::state::resources::packs::StoredPack;
 
 /// The classifier's knowledge for each tenant.
 #[derive(Debug, Default)]

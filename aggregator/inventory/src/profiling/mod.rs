@@ -14,19 +14,19 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::command::{Action, Command};
+use wardmesh_domain::state::effects::Effects;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::inventory::belief::Beliefs;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::verdicts::{Outcome, Verdicts};
+use wardmesh_domain::state::resources::packs::StoredPack;
 
 use self::fleets::{Decided, Decisions, is_presumed_wrongly};
 use self::outcome::{Judgement, Occasion};
 use self::watch::Watch;
 use crate::classify::Knowledge;
-use crate::state::State;
-use crate::state::command::{Action, Command};
-use crate::state::effects::Effects;
-use crate::state::intents::Intent;
-use crate::state::inventory::belief::Beliefs;
-use crate::state::inventory::devices::Device;
-use crate::state::inventory::verdicts::{Outcome, Verdicts};
-use crate::state::resources::packs::StoredPack;
 
 mod fleets;
 mod input;

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use wardmesh_common::id::SensorId;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::inventory::devices::{Device, ServiceSeen};
+use wardmesh_domain::state::inventory::evidence::{Evidence, Field};
+use wardmesh_domain::state::inventory::standing::Period;
 
 use crate::classify::Basis;
 use crate::look_alikes::is_call;
-use crate::state::inventory::devices::{Device, ServiceSeen};
-use crate::state::inventory::evidence::{Evidence, Field};
-use crate::state::inventory::standing::Period;
 
 /// Observations that appear within this time of each other belong to one episode.
 pub(super) const TOGETHER: Duration = Duration::from_mins(2);

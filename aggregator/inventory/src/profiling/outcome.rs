@@ -1,20 +1,20 @@
 //! Turns a classification into what the state stores, and tells a changed device from changed knowledge.
 
-use wardmesh_common::advisory::Maker;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::advisory::Maker;
+use wardmesh_domain::state::inventory::belief::Belief;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::{Evidence, Field, VALUE_LENGTH_MAX};
+use wardmesh_domain::state::inventory::profile::{ANSWERED, Category, Traits};
+use wardmesh_domain::state::inventory::sharing::Sharing;
+use wardmesh_domain::state::inventory::source::Source;
+use wardmesh_domain::state::inventory::verdicts::{Outcome, Value};
 
 use super::fleets::{Decided, Effect, first_use};
 use super::input::{self, Given};
 use super::weighing::weigh;
 use crate::classify::look_alikes::SERVICE;
 use crate::classify::{Answer, Basis, Classification, Knowledge};
-use crate::state::inventory::belief::Belief;
-use crate::state::inventory::devices::Device;
-use crate::state::inventory::evidence::{Evidence, Field, VALUE_LENGTH_MAX};
-use crate::state::inventory::profile::{ANSWERED, Category, Traits};
-use crate::state::inventory::sharing::Sharing;
-use crate::state::inventory::source::Source;
-use crate::state::inventory::verdicts::{Outcome, Value};
 
 /// Why a device is classified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

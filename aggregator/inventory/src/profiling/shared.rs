@@ -1,10 +1,12 @@
 //! Finds the observations at a shared address that describe other devices.
 
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::sharing::{
+    Sharing, Value, describes_equipment, protocol_of,
+};
+
 use super::observations::{Kind, Observation};
-use crate::state::inventory::devices::Device;
-use crate::state::inventory::sharing::{Sharing, Value, describes_equipment, protocol_of};
-use crate::uses::holders;
-use crate::uses::units;
+use crate::uses::{holders, units};
 
 /// The prefixes of the attributes with which a client shows its name and system beyond its own link.
 const CLIENT: [&str; 11] = [

@@ -6,11 +6,11 @@
 use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::facts::DNS_NAME;
+use wardmesh_domain::state::inventory::standing::Period;
 
 use super::observations::{Observation, Succession, TOGETHER};
-use crate::state::inventory::evidence::Field;
-use crate::state::inventory::facts::DNS_NAME;
-use crate::state::inventory::standing::Period;
 use crate::uses::holders::{self, SIGN_INTERVAL};
 
 const STACK: &str = "tcp.syn";

@@ -5,17 +5,18 @@
 use std::time::Duration;
 
 use wardmesh_common::event::{Event, Peer};
-use wardmesh_common::mud::Allowed;
+use wardmesh_domain::mud::Allowed;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::labels::{Label, Speaker};
+use wardmesh_domain::state::inventory::merging::Assembly;
+use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_domain::state::resources::packs::Pack;
+use wardmesh_domain::state::resources::v1::policies::Policy;
+use wardmesh_domain::state::testkit::*;
 
 use super::*;
-use crate::state::inventory::evidence::Field;
-use crate::state::inventory::labels::{Label, Speaker};
-use crate::state::inventory::merging::Assembly;
-use crate::state::inventory::profile::Category;
-use crate::state::receipt::Receipt;
-use crate::state::resources::packs::Pack;
-use crate::state::resources::v1::policies::Policy;
-use crate::state::testkit::*;
+use crate::testkit::fleet_of_version;
 
 const DAY: u64 = 86_400;
 /// Its registrant suggests no class.
@@ -25,7 +26,7 @@ const PUMP: &str = "alaris.server=10.0.0.7";
 
 /// A site that has been watched since the first day.
 fn watched(version: u16) -> (Fleet, Feed) {
-    let mut fleet = Fleet::of_version(version, &["east"]);
+    let mut fleet = fleet_of_version(version, &["east"]);
     let mut feed = fleet.feed(1);
     fleet.hear(&mut feed, &[sighting(STATION, 1)]);
     (fleet, feed)
@@ -262,7 +263,7 @@ fn a_new_leader_keeps_an_accepted_update_until_the_old_version_is_reported_again
         hear(&mut fleet, &mut feed, 5, &["hl7.firmware=90.0.0"]);
         let device = fleet.device(STATION);
         assert_eq!(device.firmware(), Some("1.0.0"));
-        let is_updated = |device: &crate::state::inventory::devices::Device| {
+        let is_updated = |device: &wardmesh_domain::state::inventory::devices::Device| {
             let said = |version| device.evidence.iter().find(|one| &*one.value == version).unwrap();
             device.has_accepted_update(said("1.0.0"), said("90.0.0"))
         };

@@ -5,10 +5,10 @@ use std::ops::Bound;
 use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::inventory::devices::Device;
 
 use super::DeviceKey;
-use crate::state::State;
-use crate::state::inventory::devices::Device;
 
 /// Watched devices that one round looks at.
 const LOOKS_MAX: usize = 256;

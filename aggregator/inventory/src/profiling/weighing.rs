@@ -8,17 +8,18 @@
 
 use std::time::Duration;
 
+use wardmesh_domain::state::inventory::belief::Belief;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::{Evidence, Field, VALUE_LENGTH_MAX};
+use wardmesh_domain::state::inventory::profile::ANSWERED;
+use wardmesh_domain::state::inventory::sharing::Sharing;
+use wardmesh_domain::state::inventory::source::Source;
+use wardmesh_domain::state::inventory::standing::{LASTING, Period};
+
 use super::input::classify_observed;
 use super::observations::{self, Kind, Observation, Succession};
 use super::{shared, systems};
 use crate::classify::{Answer, Classification, Knowledge, acquires};
-use crate::state::inventory::belief::Belief;
-use crate::state::inventory::devices::Device;
-use crate::state::inventory::evidence::{Evidence, Field, VALUE_LENGTH_MAX};
-use crate::state::inventory::profile::ANSWERED;
-use crate::state::inventory::sharing::Sharing;
-use crate::state::inventory::source::Source;
-use crate::state::inventory::standing::{LASTING, Period};
 
 /// An answer with less confidence is inferred from a name or a weak banner.
 const STATED: u16 = 700;

@@ -7,7 +7,7 @@ use wardmesh_domain::state::resources::segmentation::{
     Direction, Entry, Peer, Ports, Protocol, Verdict,
 };
 
-use super::Call;
+use super::call::Call;
 
 #[derive(Default, Deserialize)]
 struct File {
@@ -22,27 +22,27 @@ static FILE: LazyLock<File> = LazyLock::new(|| {
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Service {
+pub struct Service {
     #[expect(dead_code, reason = "explains the row")]
     name: String,
-    pub(crate) transport: Protocol,
-    pub(crate) ports: Ports,
-    pub(super) direction: Option<Direction>,
+    pub transport: Protocol,
+    pub ports: Ports,
+    pub direction: Option<Direction>,
     /// It is a web port, which the devices' own servers may use.
     #[serde(default)]
-    pub(super) own_servers: bool,
+    pub own_servers: bool,
     /// A person or a script logs on through it. No care depends on that.
     #[serde(default)]
     logon: bool,
 }
 
 impl Service {
-    pub(super) fn entry(&self, action: Verdict, direction: Direction, peer: Peer) -> Entry {
+    pub fn entry(&self, action: Verdict, direction: Direction, peer: Peer) -> Entry {
         Entry::new(action, direction, peer).on(self.transport, Some(self.ports))
     }
 
     /// An entry for each of its directions.
-    pub(super) fn entries(&self, action: Verdict, peer: Peer) -> impl Iterator<Item = Entry> {
+    pub fn entries(&self, action: Verdict, peer: Peer) -> impl Iterator<Item = Entry> {
         let directions = Direction::BOTH.into_iter().filter(|one| self.has(*one));
         directions.map(move |direction| self.entry(action, direction, peer.clone()))
     }
@@ -51,54 +51,50 @@ impl Service {
         self.direction.is_none_or(|own| own == direction)
     }
 
-    pub(super) fn includes(&self, protocol: Protocol, port: u16) -> bool {
+    pub fn includes(&self, protocol: Protocol, port: u16) -> bool {
         self.transport == protocol && self.ports.contains(port)
     }
 }
 
 /// The services that the allow-lists keep closed.
-pub(crate) fn services() -> &'static [Service] {
+pub fn services() -> &'static [Service] {
     &FILE.service
 }
 
 /// The services that the level `contain` closes.
-pub(crate) fn ransomware_paths() -> &'static [Service] {
+pub fn ransomware_paths() -> &'static [Service] {
     &FILE.contain
 }
 
-pub(super) fn find(
-    direction: Direction,
-    protocol: Protocol,
-    port: u16,
-) -> Option<&'static Service> {
+pub fn find(direction: Direction, protocol: Protocol, port: u16) -> Option<&'static Service> {
     services().iter().find(|one| one.has(direction) && one.includes(protocol, port))
 }
 
-pub(super) fn is_ransomware_path(protocol: Protocol, port: u16) -> bool {
+pub fn is_ransomware_path(protocol: Protocol, port: u16) -> bool {
     ransomware_paths().iter().any(|one| one.includes(protocol, port))
 }
 
-pub(super) fn is_logon(protocol: Protocol, port: u16) -> bool {
+pub fn is_logon(protocol: Protocol, port: u16) -> bool {
     ransomware_paths().iter().any(|one| one.logon && one.includes(protocol, port))
 }
 
 /// Whether a call administers its target. A web port also serves the device's own server.
-pub(crate) fn administers(call: Call<'_>) -> bool {
+pub fn administers(call: Call<'_>) -> bool {
     find(Direction::Inbound, call.protocol, call.port).is_some_and(|one| !one.own_servers)
 }
 
 /// Whether some level closes a port.
-pub(super) fn is_listed(direction: Direction, protocol: Protocol, port: u16) -> bool {
+pub fn is_listed(direction: Direction, protocol: Protocol, port: u16) -> bool {
     find(direction, protocol, port).is_some() || is_ransomware_path(protocol, port)
 }
 
 /// The entries that close every service of [`services`].
-pub(super) fn denials() -> impl Iterator<Item = Entry> {
+pub fn denials() -> impl Iterator<Item = Entry> {
     services().iter().flat_map(|service| service.entries(Verdict::Deny, Peer::Any))
 }
 
 /// Whether an entry closes exactly one of these services to all hosts.
-pub(crate) fn is_closed_by(entry: &Entry) -> bool {
+pub fn is_closed_by(entry: &Entry) -> bool {
     (entry.action, &entry.peer) == (Verdict::Deny, &Peer::Any)
         && services()
             .iter()

@@ -5,15 +5,15 @@ use wardmesh_domain::state::resources::segmentation::Protocol;
 use wardmesh_store::rollups::Row;
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Call<'a> {
-    pub(super) protocol: Protocol,
-    pub(super) port: u16,
-    pub(super) application: Option<&'a str>,
+pub struct Call<'a> {
+    pub protocol: Protocol,
+    pub port: u16,
+    pub application: Option<&'a str>,
 }
 
 impl<'a> Call<'a> {
     /// `None` unless it is a TCP or UDP port.
-    pub(crate) fn new(
+    pub fn new(
         transport: Transport,
         port: Option<u16>,
         application: Option<&'a str>,
@@ -26,7 +26,7 @@ impl<'a> Call<'a> {
         Some(Self { protocol, port: port?, application })
     }
 
-    pub(crate) fn of(row: &'a Row) -> Option<Self> {
+    pub fn of(row: &'a Row) -> Option<Self> {
         Self::new(row.transport, row.port, row.protocol.as_deref())
     }
 }

@@ -5,8 +5,7 @@ use std::sync::LazyLock;
 use serde::Deserialize;
 use wardmesh_domain::state::resources::segmentation::{Direction, Ports, Protocol};
 
-use super::Call;
-use super::traffic::Conversation;
+use super::call::Call;
 
 static KNOWN: LazyLock<Vec<Meaning>> = LazyLock::new(|| {
     #[derive(Deserialize)]
@@ -21,15 +20,15 @@ static KNOWN: LazyLock<Vec<Meaning>> = LazyLock::new(|| {
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub(super) struct Meaning {
-    pub(super) name: String,
+pub struct Meaning {
+    pub name: String,
     source: String,
     transports: Vec<Protocol>,
     ports: Vec<u16>,
-    pub(super) application: Option<String>,
-    carries: Vec<String>,
+    pub application: Option<String>,
+    pub carries: Vec<String>,
     pooled: bool,
-    pub(super) opens: Vec<Opening>,
+    pub opens: Vec<Opening>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -42,25 +41,20 @@ enum Side {
 /// A connection that follows another.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Opening {
+pub struct Opening {
     by: Side,
-    pub(super) transport: Protocol,
-    ports: Vec<Ports>,
+    pub transport: Protocol,
+    pub ports: Vec<Ports>,
     #[serde(default)]
-    pub(super) if_seen: bool,
+    pub if_seen: bool,
     #[serde(default)]
-    pub(super) any_host: bool,
+    pub any_host: bool,
     #[serde(default)]
-    pub(super) served: bool,
+    pub served: bool,
 }
 
-/// The protocol that a conversation speaks, if further connections follow from it.
-pub(super) fn spoken(one: &Conversation) -> Option<&'static Meaning> {
-    let application = one.totals.application.as_deref();
-    meaning(Call { protocol: one.protocol, port: one.port, application })
-}
-
-fn meaning(call: Call<'_>) -> Option<&'static Meaning> {
+/// The protocol of a call, if further connections follow from it.
+pub fn meaning(call: Call<'_>) -> Option<&'static Meaning> {
     KNOWN.iter().find(|known| {
         known.transports.contains(&call.protocol) && known.ports.contains(&call.port)
             || known.application.is_some() && known.application.as_deref() == call.application
@@ -70,7 +64,7 @@ fn meaning(call: Call<'_>) -> Option<&'static Meaning> {
 /// Whether a host's outbound call is one that its connection in `direction` has negotiated with the same peer.
 ///
 /// A call that cannot be read must be in the narrowest range, because the wider ones hold every back door.
-pub(crate) fn negotiates(first: Call<'_>, direction: Direction, call: Call<'_>) -> bool {
+pub fn negotiates(first: Call<'_>, direction: Direction, call: Call<'_>) -> bool {
     let Some(known) = meaning(first).filter(|_| first.port != call.port) else { return false };
     known.opens.iter().any(|opening| {
         let ranges = match call.application {
@@ -85,31 +79,13 @@ pub(crate) fn negotiates(first: Call<'_>, direction: Direction, call: Call<'_>) 
 }
 
 /// Whether the servers of an application stand in for each other.
-pub(super) fn is_pooled(application: &str) -> bool {
+pub fn is_pooled(application: &str) -> bool {
     KNOWN.iter().any(|known| known.pooled && known.application.as_deref() == Some(application))
-}
-
-impl Meaning {
-    /// Whether `other` is a connection that `first` opens in this way. The caller compares their peers.
-    pub(super) fn explains(
-        &self,
-        opening: &Opening,
-        first: &Conversation,
-        other: &Conversation,
-    ) -> bool {
-        (other.direction, other.protocol) == (opening.direction(first.direction), opening.transport)
-            && opening.ports.iter().any(|ports| ports.contains(other.port))
-            && other
-                .totals
-                .application
-                .as_deref()
-                .is_none_or(|own| self.carries.iter().any(|one| one == own))
-    }
 }
 
 impl Opening {
     /// Its direction, given that of the first conversation.
-    pub(super) const fn direction(&self, first: Direction) -> Direction {
+    pub const fn direction(&self, first: Direction) -> Direction {
         match self.by {
             Side::Client => first,
             Side::Server => first.opposite(),
@@ -117,7 +93,7 @@ impl Opening {
     }
 
     /// The narrowest range that holds all of some ports.
-    pub(super) fn range(&self, seen: impl Iterator<Item = u16> + Clone) -> Option<Ports> {
+    pub fn range(&self, seen: impl Iterator<Item = u16> + Clone) -> Option<Ports> {
         self.ports.iter().copied().find(|range| seen.clone().all(|port| range.contains(port)))
     }
 }

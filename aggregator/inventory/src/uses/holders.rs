@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::sharing::{Sharing, values};
+use wardmesh_domain::state::inventory::standing::{Period, SIGHTINGS_MIN};
 
 use super::Standing;
 use super::signs::{LAPSES_AFTER, established_if};
-use crate::state::inventory::devices::Device;
-use crate::state::inventory::sharing::{Sharing, values};
-use crate::state::inventory::standing::{Period, SIGHTINGS_MIN};
 
 /// A sensor repeats a host's traits this often, so a system may be present for this long after its last sign.
 pub(crate) const SIGN_INTERVAL: Duration = Duration::from_hours(1);

@@ -13,13 +13,12 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
-
-use crate::documents::{self, AddressUse};
-pub use crate::documents::{Addresses, Use};
-use crate::state::State;
-use crate::state::detection::settings::HostRole;
-use crate::state::inventory::devices::Device;
-use crate::state::inventory::sharing::Sharing;
+use wardmesh_domain::documents::{self, AddressUse};
+pub use wardmesh_domain::documents::{Addresses, Use};
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::detection::settings::HostRole;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::sharing::Sharing;
 
 pub mod holders;
 mod signs;

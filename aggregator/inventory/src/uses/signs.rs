@@ -6,15 +6,15 @@ use std::time::Duration;
 
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::{Evidence, Field};
+use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_domain::state::inventory::sharing::{ADVERTISED, RELAY_SIGN, Sharing, TRANSLATES};
+use wardmesh_domain::state::inventory::standing::{LASTING, Period, SIGHTINGS_MIN};
+use wardmesh_domain::state::{State, is_dock, is_virtual};
 
 use super::{Standing, Use, holders, site_of, units};
 use crate::classify::Knowledge;
-use crate::state::inventory::devices::Device;
-use crate::state::inventory::evidence::{Evidence, Field};
-use crate::state::inventory::profile::Category;
-use crate::state::inventory::sharing::{ADVERTISED, RELAY_SIGN, Sharing, TRANSLATES};
-use crate::state::inventory::standing::{LASTING, Period, SIGHTINGS_MIN};
-use crate::state::{State, is_dock, is_virtual};
 
 /// A suspicion ends when its sign has not been repeated for this long.
 pub(super) const LAPSES_AFTER: Duration = Duration::from_hours(7 * 24);

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::sharing::{UNIT_KEY, Value, is_own_serial, values};
+use wardmesh_domain::state::inventory::standing::Period;
+
 use super::holders;
-use crate::state::inventory::devices::Device;
-use crate::state::inventory::sharing::{UNIT_KEY, Value, is_own_serial, values};
-use crate::state::inventory::standing::Period;
 
 /// Units that are seen within this time of each other are active together.
 const TOGETHER: Duration = Duration::from_hours(1);

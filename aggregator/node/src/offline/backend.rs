@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use wardmesh_common::id::{NodeId, TenantId};
-use wardmesh_domain::profiling::Library;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_inventory::profiling::Library;
 use wardmesh_query::backend::{
     Backend, Backup, ChangeFailure, ChangeFault, Check, ClusterStatus, Consistency, EventsError,
     Founded, Freshness, InitError, InitRequest, MemberChange, MemberChanged, MemberStatus,

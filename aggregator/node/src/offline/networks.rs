@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Error, bail};
-use wardmesh_analysis::files::Choices;
-use wardmesh_analysis::networks::list;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::inventory::networks::{Network, NetworkChange};
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_files::Choices;
+use wardmesh_inventory::networks::list;
 
 use super::Offline;
 

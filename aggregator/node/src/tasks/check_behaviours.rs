@@ -4,7 +4,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use wardmesh_analysis::behaviours::Monitor;
+use wardmesh_detection::behaviours::Monitor;
 use wardmesh_domain::state::command::Action;
 use wardmesh_store::rollups::Rollups;
 

@@ -8,11 +8,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::runtime::Handle;
-use wardmesh_analysis::exposures::{Catalogue, Matcher};
-use wardmesh_analysis::segmentation::monitor::{Watched, withdrawn};
-use wardmesh_analysis::segmentation::patch::is_affected;
-use wardmesh_analysis::segmentation::site::{Devices, Site};
-use wardmesh_analysis::segmentation::traffic::Traffic;
 use wardmesh_api::NodeApi;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
@@ -23,7 +18,12 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::resources::documents::Batch;
 use wardmesh_domain::state::resources::segmentation::{Revision, Rollout};
 use wardmesh_domain::state::{State, Stored};
+use wardmesh_segmentation::monitor::{Watched, withdrawn};
+use wardmesh_segmentation::patch::is_affected;
+use wardmesh_segmentation::site::{Devices, Site};
+use wardmesh_segmentation::traffic::Traffic;
 use wardmesh_store::rollups::{Query, Rollups};
+use wardmesh_vulnerabilities::exposures::{Catalogue, Matcher};
 
 use super::periodic::{Pace, Round};
 use crate::replica::Replica;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::task::spawn_blocking;
-use wardmesh_domain::profiling::Profiler;
+use wardmesh_inventory::profiling::Profiler;
 
 use super::{LeaderTask, Node};
 

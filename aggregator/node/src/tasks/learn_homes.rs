@@ -4,8 +4,8 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use wardmesh_analysis::networks::survey::Survey;
 use wardmesh_domain::state::command::Action;
+use wardmesh_inventory::networks::survey::Survey;
 use wardmesh_store::rollups::Rollups;
 
 use super::periodic::{Pace, Round};

@@ -4,8 +4,8 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use wardmesh_analysis::cmms::join;
 use wardmesh_domain::state::command::Action;
+use wardmesh_inventory::cmms::join;
 
 use super::periodic::{Pace, Round};
 use crate::replica::Replica;

@@ -19,6 +19,6 @@ impl Round for Regroup {
         Pace { idle_factor: 100, min: Duration::from_secs(1), max: Duration::from_mins(1) };
 
     fn run(&mut self) -> io::Result<Vec<Action>> {
-        Ok(wardmesh_analysis::identity::actions(&self.0.pinned()))
+        Ok(wardmesh_inventory::identity::actions(&self.0.pinned()))
     }
 }

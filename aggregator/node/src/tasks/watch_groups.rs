@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use wardmesh_analysis::segmentation::groups::review_tokens;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::Action;
+use wardmesh_segmentation::groups::review_tokens;
 
 use super::periodic::{Pace, Round};
 use crate::replica::Replica;

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use tokio::task::spawn_blocking;
-use wardmesh_analysis::hunts::{Scan, Subject, end_of};
 use wardmesh_common::id::TenantId;
+use wardmesh_detection::hunts::{Scan, Subject, end_of};
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::detection::hunts::{Search, SearchReport};
 use wardmesh_domain::state::intents::Intent;

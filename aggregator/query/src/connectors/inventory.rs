@@ -3,30 +3,27 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wardmesh_analysis::cmms::import::list_name;
-use wardmesh_analysis::exposures::Catalogue;
-use wardmesh_analysis::risk::level;
-use wardmesh_analysis::scans::Format;
-use wardmesh_analysis::summary::{display_name, primary_ip};
 use wardmesh_connectors::client::{Client, Download};
 use wardmesh_connectors::inventories::netbox::NetBox;
 use wardmesh_connectors::inventories::plan::{Observed, Plan, merged};
-use wardmesh_domain::classify::{Category, Knowledge};
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::networks::{Network, NetworkChange};
 use wardmesh_domain::state::resources::connectors::{Connector, Source};
+use wardmesh_inventory::classify::{Category, Knowledge};
+use wardmesh_inventory::cmms::import::list_name;
+use wardmesh_inventory::scanner_exports::Format;
+use wardmesh_inventory::summary::{display_name, primary_ip};
+use wardmesh_vulnerabilities::exposures::Catalogue;
+use wardmesh_vulnerabilities::risk::level;
 
 use super::{NAMED_MAX, Sync, cause};
-use crate::QueryApi;
 use crate::access::principal::Principal;
-use crate::aside;
 use crate::backend::Consistency;
 use crate::equipment_import::{self, ImportView, Removals, Request};
 use crate::format::time;
 use crate::long_reads::visible_devices;
-use crate::networks;
-use crate::scan_import;
 use crate::table::choices;
+use crate::{QueryApi, aside, networks, scan_import};
 
 impl Sync {
     pub(super) async fn inventory(&mut self, client: Client) -> Result<(), String> {

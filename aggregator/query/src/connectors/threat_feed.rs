@@ -9,11 +9,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use wardmesh_analysis::indicators::feed::Feed;
-use wardmesh_analysis::lists::key_of;
 use wardmesh_common::wording::counted;
 use wardmesh_connectors::client::Client;
 use wardmesh_connectors::taxii;
+use wardmesh_detection::indicators::feed::Feed;
 use wardmesh_domain::documents::{FeedCursor, FeedIndicators};
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::hunts::{
@@ -22,6 +21,7 @@ use wardmesh_domain::state::detection::hunts::{
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::connectors::{Connector, Source};
 use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_inventory::keys::key_of;
 
 use super::{NAMED_MAX, Offer, Sync, cause};
 use crate::access::principal::Principal;

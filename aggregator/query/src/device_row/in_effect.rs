@@ -1,14 +1,13 @@
 //! The values in effect of one device, as the API shows them.
 
 use serde::Serialize;
-use wardmesh_analysis::cmms::service::Absence;
-use wardmesh_analysis::exposures::Urgency;
-use wardmesh_analysis::in_effect;
-use wardmesh_analysis::risk::Risk;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Criticality;
+use wardmesh_inventory::cmms::service::Absence;
+use wardmesh_vulnerabilities::exposures::Urgency;
+use wardmesh_vulnerabilities::risk::Risk;
 
-use crate::ToSchema;
+use crate::{ToSchema, in_effect};
 
 /// A device's values that follow from several sources. Each equals its field in `/lists/devices`.
 #[derive(Debug, Serialize, ToSchema)]

@@ -1,10 +1,10 @@
 //! A device's risk score and its reasons.
 
 use serde::Serialize;
-use wardmesh_analysis::exposures::Gap;
-use wardmesh_analysis::feeds::freshness::iso_date;
-use wardmesh_analysis::risk::{Reason, Risk, level};
 use wardmesh_domain::state::resources::weights::Factor;
+use wardmesh_inventory::local_time::iso_date;
+use wardmesh_vulnerabilities::exposures::Gap;
+use wardmesh_vulnerabilities::risk::{Reason, Risk, level};
 
 use crate::ToSchema;
 

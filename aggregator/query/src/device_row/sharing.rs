@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use wardmesh_domain::state::inventory::devices::Device;
-use wardmesh_domain::uses::{Standing, Use};
+use wardmesh_inventory::uses::{Standing, Use};
 
 use crate::ToSchema;
 use crate::view::View;

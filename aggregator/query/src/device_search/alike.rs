@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use wardmesh_common::id::DeviceId;
-use wardmesh_domain::look_alikes::Part;
+use wardmesh_inventory::look_alikes::Part;
 
 use super::{Attribute, Search, Slot};
 

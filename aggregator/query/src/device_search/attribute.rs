@@ -4,20 +4,19 @@ use std::collections::BTreeSet;
 use std::fmt::{Display, Write};
 
 use ipnet::IpNet;
+use wardmesh_common::net::Transport;
 use wardmesh_common::switch_ports::abbreviated;
-use wardmesh_domain::look_alikes;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::{Criticality, Field};
 use wardmesh_domain::state::inventory::networks::Network;
 use wardmesh_domain::state::inventory::surroundings::Surroundings;
-
-use wardmesh_common::net::Transport;
+use wardmesh_inventory::cmms::service::{IN_SERVICE, LEAVING, OUT_OF_SERVICE};
+use wardmesh_inventory::look_alikes;
+use wardmesh_inventory::summary::{display_name, primary_ip, respelt_vendor};
+use wardmesh_vulnerabilities::risk::{Risk, level};
 
 use super::Row;
-use crate::cmms::service::{IN_SERVICE, LEAVING, OUT_OF_SERVICE};
 use crate::in_effect;
-use crate::risk::{Risk, level};
-use crate::summary::{display_name, primary_ip, respelt_vendor};
 
 /// Selects the devices that have no value.
 pub const UNKNOWN: &str = "unknown";

@@ -3,14 +3,15 @@
 use std::borrow::Cow;
 
 use wardmesh_common::id::DeviceId;
-use wardmesh_domain::look_alikes::Part;
 use wardmesh_domain::state::inventory::evidence::Lifecycle;
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_inventory::look_alikes::Part;
+use wardmesh_vulnerabilities::exposures::Urgency;
+use wardmesh_vulnerabilities::risk::{Remedy, Step};
 
 use super::{Attribute, Entry, Scored, Search, Slot, Test, keep};
-use crate::exposures::{Unseen, Urgency};
 use crate::in_effect;
-use crate::lists::{Cell, Codes, Schema, Source, Table, Term, Value};
-use crate::risk::{Remedy, Step};
+use crate::lists::language::{Cell, Codes, Schema, Source, Table, Term, Value};
 
 pub static DEVICES: Schema = Schema {
     name: "devices",

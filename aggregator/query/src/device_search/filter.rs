@@ -7,7 +7,7 @@ use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 
 use super::{Attribute, Search, Selection, Slot, Test};
-use crate::lists::{Subject, Term};
+use crate::lists::language::{Subject, Term};
 
 /// A column with up to this many distinct values is tested value by value, before any row is read.
 const FEW_VALUES: usize = 4_096;

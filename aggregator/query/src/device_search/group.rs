@@ -5,11 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::resources::risk_history::RiskTally;
+use wardmesh_vulnerabilities::exposures::{Catalogue, Coverage, Urgency};
+use wardmesh_vulnerabilities::risk::{Remedy, tally};
 
 use super::{Attribute, Selection};
-use crate::exposures::{Catalogue, Coverage, Urgency};
-use crate::risk::Remedy;
-use crate::risk::tally;
 
 /// Devices that an action names.
 const EXAMPLES_MAX: usize = 5;
@@ -64,7 +63,8 @@ impl Action<'_> {
 
     /// `infusion pump`, or `device` if their classes differ.
     pub fn noun(&self) -> String {
-        self.only_class().map_or_else(|| "device".to_owned(), crate::host_kinds::noun_of_class)
+        self.only_class()
+            .map_or_else(|| "device".to_owned(), wardmesh_inventory::host_kinds::noun_of_class)
     }
 
     /// `212 infusion-pump devices`, or `212 devices` if their classes differ.

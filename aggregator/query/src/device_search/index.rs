@@ -9,7 +9,6 @@ use std::hash::BuildHasher;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::look_alikes::Part;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::{Field, Lifecycle};
 use wardmesh_domain::state::inventory::identity::Identity;
@@ -17,15 +16,15 @@ use wardmesh_domain::state::inventory::networks::Network;
 use wardmesh_domain::state::inventory::source::Source;
 use wardmesh_domain::state::inventory::surroundings::Surroundings;
 use wardmesh_domain::state::inventory::unseen::is_stand_in;
+use wardmesh_inventory::cmms::service::Absence;
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_inventory::look_alikes::Part;
+use wardmesh_inventory::summary::{built_in, primary_ip};
+use wardmesh_vulnerabilities::risk::ProfileKey;
 
 use super::profiles::Profiles;
 use super::{Attribute, Dictionary, text};
-use crate::cmms::service::Absence;
-use crate::exposures::Unseen;
 use crate::in_effect;
-use crate::risk::ProfileKey;
-use crate::summary::built_in;
-use crate::summary::primary_ip;
 
 /// Outdated values that an index may hold, beyond one for each row, before a rebuild pays.
 const GARBAGE_MAX: usize = 100_000;

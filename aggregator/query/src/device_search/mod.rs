@@ -11,9 +11,9 @@
 use std::collections::BTreeMap;
 
 use wardmesh_common::id::{DeviceId, SiteId};
-
-use crate::exposures::{Dispute, ListedVersions, Surveyor};
-use crate::risk::{OpenFindings, Profile};
+use wardmesh_inventory::cmms::units::{Dispute, ListedVersions};
+use wardmesh_vulnerabilities::exposures::Surveyor;
+use wardmesh_vulnerabilities::risk::{OpenFindings, Profile};
 
 mod alike;
 mod attribute;
@@ -29,7 +29,7 @@ mod profiles;
 mod scores;
 mod text;
 
-pub use crate::lists::Test;
+pub use crate::lists::language::Test;
 pub use alike::{Alike, Kind};
 pub use attribute::{Attribute, UNKNOWN, vlans};
 use dictionary::Dictionary;
@@ -41,7 +41,6 @@ pub(crate) use filter::{keep, narrow_by_code};
 pub use group::Action;
 use index::{Entry, Slot};
 pub use index::{Index, Row, Scope, retired_at};
-pub(crate) use order::{Key, natural_key};
 pub use order::{Order, Position};
 pub use overlap::Overlap;
 use scores::Scored;

@@ -8,19 +8,15 @@ use std::str::FromStr;
 
 use wardmesh_common::id::{DeviceId, MintedId};
 use wardmesh_domain::state::inventory::evidence::Criticality;
+use wardmesh_inventory::keys::{KEY_LENGTH, Key, natural_key};
 
 use super::{Attribute, Filter, Scope, Search, Selection, Slot};
-
-/// Texts that agree in this many bytes are ordered by device ID.
-const KEY_LENGTH: usize = 64;
 
 /// A filter that has not filled its page after steps of this many rows is rare, and is faster to answer from the columns.
 const STEP_MAX: usize = 2_048;
 
 /// The keys of an attribute's first values are computed once for a page. Most attributes have no more.
 const KEYS_CACHED: usize = 1024;
-
-pub(crate) type Key = [u8; KEY_LENGTH];
 
 /// The default is the order of discovery.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -87,29 +83,6 @@ impl Position {
 fn padded(bytes: impl IntoIterator<Item = u8>) -> Key {
     let mut key = [0; KEY_LENGTH];
     key.iter_mut().zip(bytes).for_each(|(to, byte)| *to = byte);
-    key
-}
-
-/// A key that ignores ASCII case and sorts numbers by value: `9.2` before `10.1`.
-pub(crate) fn natural_key(text: &str) -> Key {
-    let (mut key, mut length, mut rest) = ([0; KEY_LENGTH], 0, text.as_bytes());
-    let mut append = |byte: u8| {
-        key.get_mut(length).into_iter().for_each(|free| *free = byte);
-        length += 1;
-    };
-    while let [first, others @ ..] = rest {
-        if first.is_ascii_digit() {
-            let zeros = rest.iter().take_while(|byte| **byte == b'0').count();
-            let digits = rest[zeros..].iter().take_while(|byte| byte.is_ascii_digit()).count();
-            append(b'0');
-            append(digits as u8);
-            rest[zeros..zeros + digits].iter().copied().for_each(&mut append);
-            rest = &rest[zeros + digits..];
-        } else {
-            append(first.to_ascii_lowercase());
-            rest = others;
-        }
-    }
     key
 }
 

@@ -5,9 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::iter::successors;
 
+use wardmesh_inventory::cmms::likeness::model_key;
+use wardmesh_inventory::summary::built_in;
+
 use super::{Attribute, Search, Selection, Slot};
-use crate::cmms::likeness::model_key;
-use crate::summary::built_in;
 
 /// The number of listed units that a count of devices and listed units may have twice.
 #[derive(Debug, Default)]

@@ -4,9 +4,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use wardmesh_domain::state::inventory::devices::Device;
-
-use crate::exposures::Unseen;
-use crate::risk::{Profile, ProfileKey};
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_vulnerabilities::risk::{Profile, ProfileKey};
 
 /// A number is never reused, so scores by number stay valid. A profile is dropped with its last row.
 #[derive(Default)]

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
+use wardmesh_vulnerabilities::exposures::{Checked, Gap};
+use wardmesh_vulnerabilities::risk::{Assessor, Profile, Risk, Step};
 
 use super::{Attribute, Dictionary, Index};
-use crate::exposures::{Checked, Gap};
-use crate::risk::{Assessor, Profile, Risk, Step};
 
 const ASSESSED: usize = Attribute::ASSESSED.len();
 

@@ -7,10 +7,10 @@ use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::MacAddress;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::surroundings::Surroundings;
+use wardmesh_inventory::summary::names;
 
 use super::attribute::push;
 use super::{Attribute, Search, Slot};
-use crate::summary::names;
 
 /// Searchable attributes that identify no single device.
 const DESCRIPTIVE: [Attribute; 12] = {

@@ -2,13 +2,13 @@
 
 use std::net::IpAddr;
 
-use wardmesh_analysis::behaviours::history_needed;
-use wardmesh_analysis::summary::display_name;
 use wardmesh_common::doctor::mirror::explain;
 use wardmesh_common::doctor::{MIRRORED, NO_MIRROR_REMEDY};
 use wardmesh_common::time::Timestamp;
+use wardmesh_detection::behaviours::history_needed;
 use wardmesh_domain::state::sensing::sensors::Sensor;
 use wardmesh_domain::state::sensing::sites::Site;
+use wardmesh_inventory::summary::display_name;
 
 use super::Fault;
 use crate::QueryApi;

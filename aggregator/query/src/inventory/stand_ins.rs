@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_analysis::cmms::units::{ListedUnit, ModelClasses, Units};
-use wardmesh_analysis::exposures::Catalogue;
-use wardmesh_analysis::risk::{Named, ProfileKey};
-use wardmesh_analysis::search::{Row, Scope};
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::inventory::unseen;
+use wardmesh_inventory::cmms::units::{ListedUnit, ModelClasses, Units};
+use wardmesh_vulnerabilities::exposures::Catalogue;
+use wardmesh_vulnerabilities::risk::{Named, ProfileKey};
 
 use super::Inventory;
 use crate::QueryApi;
 use crate::access::principal::Principal;
+use crate::device_search::{Row, Scope};
 
 /// The units of a scope, each with the ID of its stand-in.
 pub(crate) fn listed<'a>(
@@ -69,7 +69,7 @@ impl StandIns<'_> {
                 around: view.surroundings_of(device, unseen),
                 absence: view.absence(self.units, stand_in.equipment()),
                 profile: ProfileKey::of(device, unseen, Vec::new(), self.named, view.at())
-                    .with_versions(self.units.firmware.versions(stand_in.equipment(), &[])),
+                    .with_versions(stand_in.equipment().listed_versions(&self.units.firmware, &[])),
             });
         }
         known.for_each(|(id, _)| remove(id));

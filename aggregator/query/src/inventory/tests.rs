@@ -2,9 +2,6 @@
 
 #![allow(clippy::unwrap_used)]
 
-use wardmesh_analysis::exposures::{Selection, Survey, Surveyor};
-use wardmesh_analysis::risk::{Named, OpenFindings};
-use wardmesh_analysis::search::{Attribute, Filter, Order};
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
@@ -20,8 +17,12 @@ use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice
 use wardmesh_domain::state::vulnerabilities::device_dispositions::{Remedy, Treat};
 use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Target};
 use wardmesh_domain::state::vulnerabilities::sboms::Model;
+use wardmesh_inventory::testkit::fleet_at;
+use wardmesh_vulnerabilities::exposures::{Selection, Survey, Surveyor};
+use wardmesh_vulnerabilities::risk::{Named, OpenFindings};
 
 use super::*;
+use crate::device_search::{Attribute, Filter, Order};
 use crate::long_reads::visible_devices;
 use crate::requester::Requester;
 use crate::testkit::{Fake, fake};
@@ -38,7 +39,7 @@ struct World {
 
 impl World {
     fn new(seed: u64) -> Self {
-        let mut fleet = Fleet::at(&SITES);
+        let mut fleet = fleet_at(&SITES);
         let product = AdvisedProduct {
             vendor: "Acme".into(),
             name: "Dripline".into(),

@@ -9,24 +9,26 @@ use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use parking_lot::{Mutex, RwLockWriteGuard};
-use wardmesh_analysis::cmms::units::{ModelClasses, SeenModels, Units};
-use wardmesh_analysis::exposures::{Catalogue, Equipment};
-use wardmesh_analysis::risk::{DeviceFindings, FindingCursor, Named, OpenFinding, ProfileKey};
-use wardmesh_analysis::search::{Index, Row, Scope};
 use wardmesh_common::id::{DeviceId, FindingId, SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::has_parts;
 use wardmesh_domain::documents::{Kind, ScanImport};
-use wardmesh_domain::profiling::Compiled;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::networks::{Network, SiteNetwork};
 use wardmesh_domain::state::{State, Stored};
+use wardmesh_inventory::cmms::units::{ModelClasses, SeenModels, Units};
+use wardmesh_inventory::profiling::Compiled;
+use wardmesh_vulnerabilities::exposures::{Catalogue, Equipment};
+use wardmesh_vulnerabilities::risk::{
+    DeviceFindings, FindingCursor, Named, OpenFinding, ProfileKey,
+};
 
 use super::stand_ins::StandIns;
 use super::{Inventory, SCOPES_MAX};
 use crate::QueryApi;
 use crate::access::principal::Principal;
 use crate::backend::{Reading, renewed};
+use crate::device_search::{Index, Row, Scope};
 use crate::view::View;
 
 /// Devices that are written under one lock, in about a millisecond.
@@ -111,7 +113,7 @@ pub(crate) fn row_of<'a>(
     named: &Named,
     units: &'a Units,
 ) -> Row<'a> {
-    let versions = units.firmware.versions(Equipment::Seen(device), &view.parts_of(device));
+    let versions = Equipment::Seen(device).listed_versions(&units.firmware, &view.parts_of(device));
     Row {
         scope,
         is_shared: false,

@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use serde_json::json;
-use wardmesh_analysis::lists::{Group, Path, Row, Source, Term, Type, Value};
-use wardmesh_analysis::search::Search;
 
 use super::recorded::Recorded;
 use super::suggestions::ListSuggestion;
 use super::{ListQuery, Want};
 use crate::data_gaps::PeriodWithoutData;
+use crate::device_search::Search;
 use crate::format::time;
+use crate::lists::language::{Group, Path, Row, Source, Term, Type, Value};
 use crate::{Error, ToSchema};
 
 /// The largest groups that an answer names, beside those on its page.

@@ -5,19 +5,20 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use wardmesh_analysis::flows::matrix::Axis;
-use wardmesh_analysis::flows::services::CLINICAL;
-use wardmesh_analysis::flows::{Host, TOTALS_MAX};
-use wardmesh_analysis::lists::{Cell, Mistake, Row, Schema, Term, Test, Type, key_of};
-use wardmesh_analysis::local_time::local;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::map::Prehashed;
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
+use wardmesh_inventory::flows::matrix::Axis;
+use wardmesh_inventory::flows::services::CLINICAL;
+use wardmesh_inventory::flows::{Host, TOTALS_MAX};
+use wardmesh_inventory::keys::key_of;
+use wardmesh_inventory::local_time::local;
 use wardmesh_store::rollups::{self, End, Grain, Query};
 
 use self::totals::{Key, Totals};
 use super::{Job, ListQuery, Want};
+use crate::lists::language::{Cell, Mistake, Row, Schema, Term, Test, Type};
 use crate::long_reads::Weighed;
 use crate::requester::{Oldest, Requester, Stamp};
 use crate::traffic::rebuilding;
@@ -59,7 +60,7 @@ pub(super) static SCHEMA: Schema = Schema {
     columns: "client,service,server,server.class,site,answered,flows,bytes,time",
 };
 
-wardmesh_analysis::fields! { for<'a> |row: &'a Connection|
+crate::fields! { for<'a> |row: &'a Connection|
     "id" "Connection ID" Text => row.id(true);
     "client" "Client" Device => Cell::from(row.sum.initiator.device).and([row.sum.initiator.ip.to_string()]);
     "server" "Server" Device => row.server();

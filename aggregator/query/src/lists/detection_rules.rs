@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::lists::{Cell, Row, Schema};
-use wardmesh_analysis::search::Search;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::rule_name;
 use wardmesh_domain::correlate::RULES;
@@ -12,6 +10,8 @@ use wardmesh_domain::state::detection::handling::Verdict;
 use super::findings::is_pending;
 use super::{ListQuery, Listed};
 use crate::Error;
+use crate::device_search::Search;
+use crate::lists::language::{Cell, Row, Schema};
 use crate::view::Pinned;
 
 pub(super) static SCHEMA: Schema = Schema {
@@ -22,7 +22,7 @@ pub(super) static SCHEMA: Schema = Schema {
     columns: "name,findings,pending,verdicts,false_share,exceptions,last_raised",
 };
 
-wardmesh_analysis::fields! { for<'a> |rule: &'a Counted<'a>|
+crate::fields! { for<'a> |rule: &'a Counted<'a>|
     "name" "Rule" Rule => rule.name;
     "findings" "Findings" Number => rule.findings;
     "pending" "Pending" Number => rule.pending;

@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wardmesh_analysis::exposures::{SharedExposure, Survey, Urgency};
-use wardmesh_analysis::lists::{Cell, Path, Row, Schema, Sort, Source, Term, key_of};
-use wardmesh_analysis::search::Search;
 use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_inventory::keys::key_of;
+use wardmesh_vulnerabilities::exposures::{SharedExposure, Survey, Urgency};
 
 use super::{Job, ListQuery, Listed, Want};
 use crate::Error;
+use crate::device_search::Search;
 use crate::format::{cvss, severity};
+use crate::lists::language::{Cell, Path, Row, Schema, Sort, Source, Term};
 
 /// A large fleet has hundreds of millions of exposures, so a query that must read each one takes at most this many.
 const ROWS_MAX: usize = 500_000;
@@ -23,7 +24,7 @@ pub(super) static SCHEMA: Schema = Schema {
     columns: "advisory,urgency,device,software,fixed_in,state,site",
 };
 
-wardmesh_analysis::fields! { for<'a> |row: &'a Exposure<'a>|
+crate::fields! { for<'a> |row: &'a Exposure<'a>|
     "id" "Exposure ID" Text => format!("{}~{}", row.device, row.shared.advisory.notice.id);
     "advisory" "Advisory" Text => Cell::from(&row.shared.advisory.notice.id).also(row.shared.cves());
     "title" "Title" Text => &row.shared.advisory.notice.title;

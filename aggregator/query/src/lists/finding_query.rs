@@ -3,12 +3,12 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use wardmesh_analysis::lists::{Subject, Term, Test};
 use wardmesh_common::id::FindingId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::findings::{Finding, Severity};
 
 use super::findings::{SCHEMA, passing};
+use crate::lists::language::{Subject, Term, Test};
 use crate::view::Pinned;
 
 /// The findings that are filtered at once, so that a first page does not read them all.

@@ -3,17 +3,17 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use wardmesh_analysis::findings::{began, has_parts};
-use wardmesh_analysis::lists::{Cell, Row, Schema, Source, Subject as Searched, Term, Type};
-use wardmesh_analysis::search::Search;
 use wardmesh_common::id::{DeviceId, FindingId, MintedId, SiteId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_detection::findings::{began, has_parts};
 use wardmesh_domain::state::detection::finding_devices::Role;
 use wardmesh_domain::state::detection::findings::{Finding, Status};
 use wardmesh_domain::state::detection::handling::Handling;
 use wardmesh_domain::state::detection::views::Listing;
 
 use super::{ListQuery, Listed, Want};
+use crate::device_search::Search;
+use crate::lists::language::{Cell, Row, Schema, Source, Subject as Searched, Term, Type};
 use crate::parameters::Parameters;
 use crate::requester::Requester;
 use crate::tickets::Subject;
@@ -30,7 +30,7 @@ pub(super) static SCHEMA: Schema = Schema {
 
 pub(super) const SEVERITIES: &[&str] = &["informational", "low", "medium", "high", "critical"];
 
-wardmesh_analysis::fields! { for<'a> |row: &'a Shown<'a>|
+crate::fields! { for<'a> |row: &'a Shown<'a>|
     "id" "Finding ID" Text => row.finding.id.to_string();
     "title" "Finding" Text => row.view.display_title(row.finding);
     "rule" "Rule" Rule => &row.finding.rule;

@@ -5,7 +5,7 @@
 //!                    └─► select ─► group ─► order ─► one page
 //! ```
 //!
-//! A kind of row declares its [`fields!`](crate::fields), and implements [`Table`] or [`Row`]. Filter and column read the same cell.
+//! A kind of row declares its [`fields!`](wardmesh_analysis::fields), and implements [`Table`] or [`Row`]. Filter and column read the same cell.
 
 mod cell;
 mod condition;
@@ -26,9 +26,6 @@ pub use field::{Context, Field, Path, Schema, Type};
 pub use former::former_field;
 pub use group::Group;
 pub use order::{Page, Sort};
-pub use select::{Codes, Row, Source, Table, key_of};
+pub use select::{Codes, Row, Source, Table};
 pub use syntax::{Mistake, quoted};
 pub use term::{Subject, Term};
-
-/// Begins the name of each fact of a notification that is one row of a list: `row.00`.
-pub const ROW: &str = "row";

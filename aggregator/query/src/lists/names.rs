@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_analysis::lists::{Context, Mistake, Term, Test, Type};
-use wardmesh_analysis::search::{Attribute, Filter, UNKNOWN};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::RULES;
 use wardmesh_domain::state::detection::views::Listing;
 
+use crate::device_search::{Attribute, Filter, UNKNOWN};
+use crate::lists::language::{Context, Mistake, Term, Test, Type};
 use crate::requester::Requester;
 use crate::view::View;
 use crate::{Error, QueryApi};

@@ -1,11 +1,11 @@
 //! The list of people, for access reviews.
 
-use wardmesh_analysis::lists::{Cell, Row, Schema};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::Person;
 use wardmesh_domain::state::resources::credentials::Role;
 
 use super::Job;
+use crate::lists::language::{Cell, Row, Schema};
 use crate::people::PersonView;
 use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi};
@@ -20,7 +20,7 @@ pub(super) static SCHEMA: Schema = Schema {
     columns: "name,state,address,role,site,team,last_sign_in,second_factor,tokens",
 };
 
-wardmesh_analysis::fields! { for<'a> |row: &'a Shown<'a>|
+crate::fields! { for<'a> |row: &'a Shown<'a>|
     "id" "Person ID" Text => &row.person.id;
     "name" "Person" Text => &row.person.name;
     "address" "E-mail address" Text => row.person.address.as_ref();

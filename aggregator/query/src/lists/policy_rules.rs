@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use wardmesh_analysis::lists::{Cell, Row, Schema, key_of};
-use wardmesh_analysis::rulesets::review_due;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::resources::segmentation::{Entry, Revision, Rollout};
+use wardmesh_inventory::keys::key_of;
+use wardmesh_segmentation::rulesets::review_due;
 
 use super::{Job, ListQuery};
+use crate::lists::language::{Cell, Row, Schema};
 use crate::long_reads::Weighed;
 use crate::requester::Requester;
 use crate::rule_uses::RuleUses;
@@ -22,7 +23,7 @@ pub(super) static SCHEMA: Schema = Schema {
     columns: "policy,action,direction,peer,service,last_used,review",
 };
 
-wardmesh_analysis::fields! { for<'a> |rule: &'a PolicyRule|
+crate::fields! { for<'a> |rule: &'a PolicyRule|
     "id" "Rule ID" Text => format!("{}~{}", rule.policy.name, rule.position + 1);
     "policy" "Policy" Text => &rule.policy.name;
     "number" "Number" Number => rule.position + 1;

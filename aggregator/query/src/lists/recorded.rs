@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::local_time::local;
 use wardmesh_common::time::Timestamp;
+use wardmesh_inventory::local_time::local;
 use wardmesh_store::rollups::Query;
 
 use super::ListQuery;

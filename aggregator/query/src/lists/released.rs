@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use wardmesh_analysis::annotations::field_name;
-use wardmesh_analysis::lists::{former_field, quoted};
 use wardmesh_common::time::{Timestamp, span};
 use wardmesh_domain::state::detection::views::Listing;
+use wardmesh_inventory::annotations::field_name;
 
 use crate::format::{deadline, time};
+use crate::lists::language::{former_field, quoted};
 use crate::parameters::{Parameters, StoredQuery, moment_of};
 use crate::{Error, device_filter};
 

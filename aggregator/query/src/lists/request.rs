@@ -1,12 +1,12 @@
 //! Reads the parameters that every list takes.
 
-use wardmesh_analysis::lists::{Context, Mistake, Path, Schema, Sort, Term, quoted};
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::views::Listing;
 
 use super::released::Translated;
 use crate::Error;
+use crate::lists::language::{Context, Mistake, Path, Schema, Sort, Term, quoted};
 use crate::parameters::Parameters;
 use crate::view::View;
 

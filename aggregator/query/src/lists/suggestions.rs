@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 
 use serde::Serialize;
-use wardmesh_analysis::lists::{Path, Source, Type, quoted};
-use wardmesh_analysis::search::DEVICES;
 
 use super::{ListQuery, Want, common_fields};
 use crate::ToSchema;
+use crate::device_search::DEVICES;
+use crate::lists::language::{Path, Source, Type, quoted};
 
 const VALUES_MAX: usize = 10;
 

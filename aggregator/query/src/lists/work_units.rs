@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_analysis::exposures::Unseen;
-use wardmesh_analysis::lists::{Cell, Row, Schema, Source};
-use wardmesh_analysis::search::Search;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::state::detection::views::Listing;
 use wardmesh_domain::state::detection::work::{Progress, Unit, WorkItem};
+use wardmesh_inventory::cmms::unseen::Unseen;
 
 use super::findings::{SEVERITIES, owner};
 use super::{ListQuery, Listed, Want};
+use crate::device_search::Search;
+use crate::lists::language::{Cell, Row, Schema, Source};
 use crate::parameters::Parameters;
 use crate::requester::Requester;
 use crate::tickets::{Subject, TICKET_STATES};
@@ -26,7 +26,7 @@ pub(super) static SCHEMA: Schema = Schema {
     columns: "device,state,work,device.location,site,owner,due",
 };
 
-wardmesh_analysis::fields! { for<'a> |row: &'a Shown<'a>|
+crate::fields! { for<'a> |row: &'a Shown<'a>|
     "id" "ID" Text => format!("{}~{}", row.item.number, row.unit.map(reference).unwrap_or_default());
     "device" "Device" Device => Cell::from_iter(row.devices()).and(row.unit.map(|unit| &unit.name));
     "work" "Work" Text => &row.item.title;

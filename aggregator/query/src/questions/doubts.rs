@@ -9,12 +9,12 @@ use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::homes::{Basis, Home};
 use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::inventory::source::Source;
-use wardmesh_domain::uses::{Standing, Use, site_of};
+use wardmesh_inventory::summary::{DeviceSummary, built_in};
+use wardmesh_inventory::uses::{Standing, Use, site_of};
+use wardmesh_segmentation::care::{Unzoned, unzoned};
+use wardmesh_segmentation::site::{Host, Site};
 
 use super::{Dependents, Doubt, Subject, Topic, Write};
-use crate::segmentation::care::{Unzoned, unzoned};
-use crate::segmentation::site::{Host, Site};
-use crate::summary::{DeviceSummary, built_in};
 
 const ZONES: [&str; 7] = ["clinical", "server", "office", "building", "guest", "vpn", "dmz"];
 

@@ -4,11 +4,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use wardmesh_common::wording::counted;
+use wardmesh_inventory::cmms::units::{Dispute, answer_key};
 
 use super::{Dependents, Question, Subject, Topic, Write};
-use crate::cmms::units::answer_key;
-use crate::exposures::Dispute;
-use crate::search::{Attribute, Filter, Selection, Test};
+use crate::device_search::{Attribute, Filter, Selection, Test};
 
 /// The disputes that a question's evidence describes.
 const DESCRIBED_MAX: usize = 3;

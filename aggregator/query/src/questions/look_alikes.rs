@@ -10,12 +10,12 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::wording::counted;
 use wardmesh_domain::documents::{FleetAnswer, Ruling};
-use wardmesh_domain::look_alikes::{Part, Wording};
+use wardmesh_inventory::look_alikes::{Part, Wording};
 
 use self::offers::Offer;
 use super::{Dependents, Question, Subject, Topic, Write};
-use crate::lists::quoted;
-use crate::search::{Alike, Kind};
+use crate::device_search::{Alike, Kind};
+use crate::lists::language::quoted;
 
 pub mod offers;
 mod samples;

@@ -6,9 +6,9 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::inventory::source::Source;
+use wardmesh_vulnerabilities::exposures::Assessed;
 
 use super::{Dependents, Question, Subject, Topic, Write};
-use crate::exposures::Assessed;
 
 /// The answer that rejects every offered product.
 pub const NONE: &str = "none";

@@ -2,17 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_analysis::exposures::Urgency;
-use wardmesh_analysis::findings::Host;
-use wardmesh_analysis::guides;
-use wardmesh_analysis::summary::{display_name, primary_ip};
-use wardmesh_analysis::work::{allowance, instructions};
 use wardmesh_common::id::FindingId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::tickets::{Draft, line};
+use wardmesh_detection::findings::Host;
+use wardmesh_detection::guides;
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::detection::work::{Origin, Progress, Unit, WorkItem};
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_inventory::summary::{display_name, primary_ip};
+use wardmesh_vulnerabilities::exposures::Urgency;
 
 use super::Subject;
 use super::news::finding_of;
@@ -21,6 +20,7 @@ use crate::format::time;
 use crate::requester::Requester;
 use crate::units::AnyDevice;
 use crate::view::{Pinned, View};
+use crate::work::progress::{allowance, instructions};
 use crate::{Error, QueryApi, aside};
 
 /// Together they stay below Jira's 32,767 characters, also as JSON. The ticket counts the rest.

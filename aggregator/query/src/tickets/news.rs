@@ -1,14 +1,14 @@
 //! The changes of a work item or a finding that its ticket has not heard of.
 
-use wardmesh_analysis::lists::key_of;
-use wardmesh_analysis::work::allowance;
 use wardmesh_common::id::FindingId;
 use wardmesh_domain::documents::TicketContent;
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::detection::work::{Origin, Progress, WorkItem};
+use wardmesh_inventory::keys::key_of;
 
 use super::Subject;
 use crate::view::View;
+use crate::work::progress::allowance;
 
 /// The finding that a work item was made for.
 pub(super) fn finding_of(item: &WorkItem) -> Option<FindingId> {

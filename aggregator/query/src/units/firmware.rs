@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use wardmesh_analysis::cmms::units::answer_key;
-use wardmesh_analysis::questions::{Question, firmware};
-use wardmesh_analysis::search::{Attribute, Filter, Test};
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_domain::documents::FirmwareLists;
 use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::resources::documents::{ABSENT, Change};
+use wardmesh_inventory::cmms::units::answer_key;
 
 use crate::access::principal::Principal;
+use crate::device_search::{Attribute, Filter, Test};
+use crate::questions::{Question, firmware};
 use crate::requester::Requester;
 use crate::{Error, QueryApi, aside};
 

@@ -1,8 +1,5 @@
 //! A listed unit's labels, notes, tags and fields. A document holds them until the unit joins a device.
 
-use wardmesh_analysis::cmms::service;
-use wardmesh_analysis::cmms::units::ListedUnit;
-use wardmesh_analysis::exposures::Unseen;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::documents::{Kind, UnitLabels};
 use wardmesh_domain::state::intents::{Intent, Note};
@@ -15,6 +12,9 @@ use wardmesh_domain::state::inventory::labels::{Label, Speaker};
 use wardmesh_domain::state::inventory::source::Source;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::resources::documents::{ABSENT, Batch, Change};
+use wardmesh_inventory::cmms::service;
+use wardmesh_inventory::cmms::units::ListedUnit;
+use wardmesh_inventory::cmms::unseen::Unseen;
 
 use crate::access::principal::Principal;
 use crate::consistency::WAIT_DEFAULT;

@@ -3,9 +3,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use wardmesh_analysis::cmms::service;
-use wardmesh_analysis::cmms::units::Units;
-use wardmesh_analysis::scans;
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_domain::documents::{
     Kind, ScanHost, ServiceStatement, Typed, UnitLabels, Unreadable, decode, find,
@@ -13,6 +10,9 @@ use wardmesh_domain::documents::{
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::documents::{ABSENT, Batch, Change, Document};
+use wardmesh_inventory::cmms::service;
+use wardmesh_inventory::cmms::units::Units;
+use wardmesh_vulnerabilities::scans;
 
 use crate::access::principal::Principal;
 use crate::equipment_import::unreadable;

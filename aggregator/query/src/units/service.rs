@@ -1,11 +1,11 @@
 //! Shows and sets the service state of a device or listed unit.
 
 use serde::{Deserialize, Serialize};
-use wardmesh_analysis::cmms::service::{self, Absence, Author, IN_SERVICE, OUT_OF_SERVICE};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::ServiceStatement;
 use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_inventory::cmms::service::{self, Absence, Author, IN_SERVICE, OUT_OF_SERVICE};
 
 use super::AnyDevice;
 use crate::format::{deadline, time, time_of};

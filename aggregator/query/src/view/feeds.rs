@@ -1,13 +1,13 @@
 //! The age of a tenant's vulnerability feeds.
 
-use wardmesh_analysis::advisories::letter;
-use wardmesh_analysis::exposures::Feeds;
-use wardmesh_analysis::feeds::freshness::{Freshness, bulk_state, date_of};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::vulnerabilities::advisories::Published;
 use wardmesh_domain::state::vulnerabilities::epss::Scores;
 use wardmesh_domain::state::vulnerabilities::feeds::{Feed, FeedPosition};
 use wardmesh_domain::state::vulnerabilities::records::Origin;
+use wardmesh_vulnerabilities::advisories::letter;
+use wardmesh_vulnerabilities::exposures::Feeds;
+use wardmesh_vulnerabilities::feeds::freshness::{Freshness, bulk_state, date_of};
 
 use super::View;
 

@@ -4,10 +4,8 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use wardmesh_analysis::findings::FindingFacts;
-use wardmesh_analysis::findings::{began, display_title, has_parts};
-use wardmesh_analysis::summary::display_name;
 use wardmesh_common::id::{DeviceId, FindingId};
+use wardmesh_detection::findings::{FindingFacts, began, display_title, has_parts};
 use wardmesh_domain::state::detection::alerts::Facts;
 use wardmesh_domain::state::detection::finding_devices::{Member, Role};
 use wardmesh_domain::state::detection::findings::{Finding, Severity, Status};
@@ -15,12 +13,12 @@ use wardmesh_domain::state::detection::handling::Handling;
 use wardmesh_domain::state::detection::notes::Note;
 use wardmesh_domain::state::detection::steps::Action;
 use wardmesh_domain::state::detection::suppressions::Suppression;
+use wardmesh_inventory::summary::display_name;
 
 use super::{Pinned, View};
 use crate::access::principal::Principal;
-use crate::aside;
 use crate::finding_summaries::{Campaign, FindingSummaries};
-use crate::{Error, QueryApi};
+use crate::{Error, QueryApi, aside};
 
 /// The parts that a campaign or an incident names.
 const FIRST_PARTS_MAX: usize = 64;
@@ -222,7 +220,7 @@ impl View<'_> {
     }
 
     pub fn finding_traffic(&self, finding: &Finding) -> Facts {
-        wardmesh_analysis::findings::traffic(&self.state, finding)
+        wardmesh_detection::findings::traffic(&self.state, finding)
     }
 
     pub fn notes_of(&self, finding: &Finding) -> Cow<'_, [Note]> {

@@ -3,10 +3,9 @@
 use std::borrow::Cow;
 use std::net::IpAddr;
 
-use wardmesh_analysis::hunts::Subject;
-use wardmesh_common::id::DeviceId;
-use wardmesh_common::id::SiteId;
+use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_detection::hunts::Subject;
 use wardmesh_domain::state::detection::hunts::Search;
 use wardmesh_domain::state::detection::indicator_hits::IndicatorHit;
 use wardmesh_store::StoredEvent;

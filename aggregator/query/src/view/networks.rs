@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use ipnet::IpNet;
-use wardmesh_analysis::networks::addresses::Entry;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::homes::SharedNetwork;
 use wardmesh_domain::state::inventory::networks::{Network, NetworkChange, SiteNetwork};
-use wardmesh_domain::uses::{self, Shared, Uses, holders};
+use wardmesh_inventory::networks::addresses::Entry;
+use wardmesh_inventory::uses::{self, Shared, Uses, holders};
 
 use super::View;
 

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use wardmesh_analysis::risk::{OpenFinding, OpenFindings};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::audit::AuditEntry;
 use wardmesh_domain::state::detection::usage::Usage;
+use wardmesh_vulnerabilities::risk::{OpenFinding, OpenFindings};
 
 use super::{Row, View};
 use crate::QueryApi;

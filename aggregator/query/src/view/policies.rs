@@ -4,14 +4,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wardmesh_analysis::findings::{began, traffic};
-use wardmesh_analysis::segmentation::block::Block;
-use wardmesh_analysis::segmentation::consequences::{Incident, Path};
-use wardmesh_analysis::segmentation::deployed::{self, Deployed};
-use wardmesh_analysis::segmentation::level::Level;
-use wardmesh_analysis::segmentation::networks::Bound;
-use wardmesh_analysis::segmentation::warnings::{Sentence, Warning};
 use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_detection::findings::{began, traffic};
 use wardmesh_domain::correlate::INCIDENT;
 use wardmesh_domain::documents::{
     EarlierApproval, NeedAnswers, RuleCheck, RuleCoverage, RuleMonitoring,
@@ -22,10 +16,16 @@ use wardmesh_domain::state::detection::finding_devices::Role;
 use wardmesh_domain::state::detection::findings::Finding;
 use wardmesh_domain::state::detection::steps::HARM;
 use wardmesh_domain::state::resources::segmentation::{
-    Approval, DeviceGroup, Draft, Enforcement, Prefix, Revision, Rollout,
+    Approval, DeviceGroup, Draft, Enforcement, Peer, Prefix, Resolution, Revision, Rollout,
+    Simulation,
 };
-use wardmesh_domain::state::resources::segmentation::{Peer, Resolution, Simulation};
 use wardmesh_domain::state::resources::v1::policies::PolicySet;
+use wardmesh_segmentation::block::Block;
+use wardmesh_segmentation::consequences::{Incident, Path};
+use wardmesh_segmentation::deployed::{self, Deployed};
+use wardmesh_segmentation::level::Level;
+use wardmesh_segmentation::networks::Bound;
+use wardmesh_segmentation::warnings::{Sentence, Warning};
 
 use super::View;
 

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use wardmesh_analysis::exposures::Catalogue;
-use wardmesh_analysis::risk::{Assessor, Named, OpenFindings, Weights};
 use wardmesh_common::map::HashKey;
+use wardmesh_vulnerabilities::exposures::Catalogue;
+use wardmesh_vulnerabilities::risk::{Assessor, Named, OpenFindings, Weights};
 
 use super::View;
 

@@ -1,12 +1,12 @@
 //! Attachments, annotations and label rules within the caller's scope.
 
-use wardmesh_analysis::exposures::Unseen;
-use wardmesh_analysis::findings::Host;
 use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_detection::findings::Host;
 use wardmesh_domain::state::inventory::annotations::{CustomField, LabelRule, Values};
 use wardmesh_domain::state::inventory::attachments::Attachment;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::surroundings::Surroundings;
+use wardmesh_inventory::cmms::unseen::Unseen;
 
 use super::View;
 

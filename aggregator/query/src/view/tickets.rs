@@ -1,8 +1,8 @@
 //! The tickets of a work item or a finding, within the caller's sites.
 
-use wardmesh_analysis::findings::has_parts;
 use wardmesh_common::id::{FindingId, SiteId};
 use wardmesh_common::time::Timestamp;
+use wardmesh_detection::findings::has_parts;
 use wardmesh_domain::documents::{Ticket, find};
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::detection::findings::{Severity, Status};

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use wardmesh_analysis::flows::matrix::{Axis, group};
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::inventory::networks::Network;
 use wardmesh_domain::state::resources::remote_access::VendorApproval;
+use wardmesh_inventory::flows::matrix::{Axis, group};
 use wardmesh_store::rollups::{End, Row};
 
 use super::View;

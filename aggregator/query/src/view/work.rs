@@ -5,16 +5,9 @@ use std::time::Duration;
 
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
-use wardmesh_analysis::exposures::Unseen;
-use wardmesh_analysis::lists::Type;
-use wardmesh_analysis::risk::Remedy;
-use wardmesh_analysis::summary::display_name;
-use wardmesh_analysis::work::{RECENT, is_for_action};
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::Deadlines;
-use wardmesh_domain::state::Feature;
-use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::detection::sinks::Sink;
 use wardmesh_domain::state::detection::undo::Undoable;
 use wardmesh_domain::state::detection::views::{Listing, SavedView, Settings};
@@ -23,11 +16,17 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::credentials::Role;
 use wardmesh_domain::state::vulnerabilities::device_dispositions::{self, Treat, Treatment};
 use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Disposition, Target};
+use wardmesh_domain::state::{Feature, Stored};
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_inventory::summary::display_name;
+use wardmesh_vulnerabilities::risk::Remedy;
 
 use super::View;
 use crate::Error;
+use crate::lists::language::Type;
 use crate::lists::stored_terms;
 use crate::work::is_at;
+use crate::work::progress::{RECENT, is_for_action};
 
 /// An expired acceptance stays in the register for this long.
 const EXPIRED_SHOWN: Duration = Duration::from_hours(30 * 24);

@@ -3,8 +3,6 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use wardmesh_analysis::risk::{Remedy, level};
-use wardmesh_analysis::work::allowance;
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::detection::work::{
@@ -12,6 +10,7 @@ use wardmesh_domain::state::detection::work::{
 };
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_vulnerabilities::risk::{Remedy, level};
 
 use super::{remedy_filter, within_sites};
 use crate::consistency::WAIT_DEFAULT;
@@ -19,6 +18,7 @@ use crate::format::severity;
 use crate::propose::{decided, refused};
 use crate::requester::Requester;
 use crate::segmentation::refusal;
+use crate::work::progress::allowance;
 use crate::{Error, ErrorKind, QueryApi, aside};
 
 /// The work item that a caller asks for.

@@ -8,11 +8,10 @@ use wardmesh_domain::state::detection::work::{Origin, Progress, Task, Unit};
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::{Evidence, Field};
 use wardmesh_domain::state::inventory::source::Source;
-
-use crate::exposures::{Assessed, Equipment, REPORT_DELAY, Rated, Standing};
-use crate::risk::{Remedy, Risk};
-use crate::search::natural_key;
-use crate::summary::display_name;
+use wardmesh_inventory::keys::natural_key;
+use wardmesh_inventory::summary::display_name;
+use wardmesh_vulnerabilities::exposures::{Assessed, Equipment, REPORT_DELAY, Rated, Standing};
+use wardmesh_vulnerabilities::risk::{Remedy, Risk};
 
 /// Begins the subject of work on devices that a person has selected. Such work has the origin of a remedy.
 pub const SELECTION_PREFIX: &str = "selection:";

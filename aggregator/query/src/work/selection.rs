@@ -2,14 +2,13 @@
 
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
-use wardmesh_analysis::exposures::Unseen;
-use wardmesh_analysis::work::{self, SELECTION_PREFIX};
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::detection::work::{UNITS_MAX, Unit};
+use wardmesh_inventory::cmms::unseen::Unseen;
 
-use crate::device_filter;
 use crate::requester::Requester;
-use crate::{Error, ErrorKind, QueryApi};
+use crate::work::progress::{self, SELECTION_PREFIX};
+use crate::{Error, ErrorKind, QueryApi, device_filter};
 
 /// `None` if the request selects no devices.
 pub async fn units(
@@ -44,7 +43,7 @@ pub async fn units(
         let found = api
             .any_device(&asked.principal, &listed, &catalogue, &classes, *id)
             .ok_or_else(|| Error::no_such("device", id))?;
-        Ok(work::unit(found.equipment(), api.view(asked).at()))
+        Ok(progress::unit(found.equipment(), api.view(asked).at()))
     };
     ids.iter().map(unit).collect::<Result<_, _>>().map(Some)
 }

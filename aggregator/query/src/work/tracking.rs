@@ -2,19 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::cmms::units::{ModelClasses, Units};
-use wardmesh_analysis::exposures::Catalogue;
-use wardmesh_analysis::risk::Scorer;
-use wardmesh_analysis::search::retired_at;
-use wardmesh_analysis::work::{self, Context, SELECTION_PREFIX};
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::work::{Progress, Tracked, UNITS_MAX, Unit, WorkItem};
 use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_inventory::cmms::units::{ModelClasses, Units};
+use wardmesh_vulnerabilities::exposures::Catalogue;
+use wardmesh_vulnerabilities::risk::Scorer;
 
 use crate::access::principal::Principal;
+use crate::device_search::retired_at;
 use crate::requester::Requester;
 use crate::units::AnyDevice;
+use crate::work::progress::{self, Context, SELECTION_PREFIX};
 use crate::{Error, QueryApi, aside};
 
 const MERGED: &str = "It was merged into another device";
@@ -84,7 +84,7 @@ impl Tracker<'_> {
         }
         let AnyDevice { device, unseen } = found;
         let next = self.scorer.assess(device, unseen.as_ref(), |risk| {
-            work::review(&self.context, unit, device, risk)
+            progress::review(&self.context, unit, device, risk)
         });
         let next = next.unwrap_or_else(|| unit.clone());
         let absence = self.api.view_of(self.principal).absence(self.listed, found.equipment());
@@ -107,7 +107,7 @@ impl Tracker<'_> {
         if unit.progress == Progress::Removed || id == unit.device {
             return None;
         }
-        let new = work::unit(self.find(unit)?.equipment(), self.context.now);
+        let new = progress::unit(self.find(unit)?.equipment(), self.context.now);
         if !self.is_selection() && !needed.contains_key(&new.device) {
             return None;
         }

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::exposures::{Selection, Urgency};
-use wardmesh_analysis::search::{Filter, Search};
 use wardmesh_domain::state::detection::work::{Origin, Task};
+use wardmesh_vulnerabilities::exposures::{Selection, Urgency};
 
 use super::remedy_filter;
+use crate::device_search::{Filter, Search};
 use crate::requester::Requester;
 use crate::{Error, QueryApi, aside};
 

@@ -7,8 +7,8 @@ use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, 
 
 use super::stateless::{ONLY_LIST, Packets, Term, WIDENING, terms};
 use super::{Export, date, join};
-use crate::segmentation::addresses::AddressSet;
-use crate::segmentation::stamp::Part;
+use crate::addresses::AddressSet;
+use crate::stamp::Part;
 
 const PRECONDITIONS: &[&str] = &[
     "Save this file in both the definitions directory and policies/pol, set the targets, then run aclgen.",

@@ -11,8 +11,8 @@ use super::stateless::{
     trimmed,
 };
 use super::{Export, join, preceding};
-use crate::segmentation::level::Level;
-use crate::segmentation::stamp::Part;
+use crate::level::Level;
+use crate::stamp::Part;
 
 /// Entries of one named list; more than a switch's hardware table holds.
 const ACL_ENTRIES_MAX: usize = 50_000;

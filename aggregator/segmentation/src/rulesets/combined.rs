@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use wardmesh_domain::state::resources::segmentation::{Resolution, Revision};
 
 use super::{Export, Merge, join};
-use crate::segmentation::addresses::AddressSet;
-use crate::segmentation::networks;
-use crate::segmentation::ruleset::Ruleset;
+use crate::addresses::AddressSet;
+use crate::networks;
+use crate::ruleset::Ruleset;
 
 /// The stand-in for a policy's name in the names of lists.
 const NAME: &str = "combined";

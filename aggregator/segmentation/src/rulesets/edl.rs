@@ -4,8 +4,8 @@ use wardmesh_domain::state::resources::segmentation::{Peer, Verdict};
 
 use super::lists::PAN_OS_ADDRESSES_MAX as ADDRESSES_MAX;
 use super::{Export, join};
-use crate::segmentation::level::Level;
-use crate::segmentation::patch::KNOWN_PEERS;
+use crate::level::Level;
+use crate::patch::KNOWN_PEERS;
 
 pub(super) const ROLLBACK: &str = "disable the firewall rules that use this list";
 

@@ -9,9 +9,9 @@ use super::aerleon::{Definitions, fields};
 use super::forbidden::{TUNNELS, hosts_by_ports};
 use super::stateless::{Packets, Term};
 use super::{Export, join};
-use crate::segmentation::addresses::AddressSet;
-use crate::segmentation::ruleset::Ruleset;
-use crate::segmentation::stamp::Part;
+use crate::addresses::AddressSet;
+use crate::ruleset::Ruleset;
+use crate::stamp::Part;
 
 const PRECONDITIONS: &[&str] = &[
     "Save this file in both the definitions directory and policies/pol, keep the target that you need, then run aclgen.",

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, Protocol};
 
-use crate::segmentation::addresses::AddressSet;
-use crate::segmentation::ruleset::{Ruleset, port_ranges, push_range};
+use crate::addresses::AddressSet;
+use crate::ruleset::{Ruleset, port_ranges, push_range};
 
 /// The IP protocols without ports that can carry a tunnel, by the names that Aerleon gives them.
 pub(super) const TUNNELS: [(Protocol, &str); 4] = [

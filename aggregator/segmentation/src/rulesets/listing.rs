@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Format;
-use crate::segmentation::stamp::{Part, Stamp};
+use crate::stamp::{Part, Stamp};
 
 #[cfg(test)]
 mod tests;

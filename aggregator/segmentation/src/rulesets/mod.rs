@@ -31,10 +31,10 @@ use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::resources::segmentation::{Family, Peer, Prefix, Resolution, Revision};
 
-use super::segmentation::ipv6::{self, Cover};
-use super::segmentation::networks;
-use super::segmentation::ruleset::Ruleset;
-use super::segmentation::stamp::{Part, Stamp};
+use super::ipv6::{self, Cover};
+use super::networks;
+use super::ruleset::Ruleset;
+use super::stamp::{Part, Stamp};
 
 /// The age at which a revision is due for review.
 const REVIEW_AFTER: Duration = Duration::from_hours(90 * 24);

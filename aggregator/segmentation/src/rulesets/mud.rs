@@ -6,9 +6,9 @@ use wardmesh_domain::state::resources::segmentation::{
 };
 
 use super::{Export, plain};
-use crate::segmentation::level::Level;
-use crate::segmentation::mud::CONTROLLER_URN;
-use crate::segmentation::ruleset::{DNS, DO_NOT_BLOCK, NTP, addresses_of, effective_entries};
+use crate::level::Level;
+use crate::mud::CONTROLLER_URN;
+use crate::ruleset::{DNS, DO_NOT_BLOCK, NTP, addresses_of, effective_entries};
 
 const PRECONDITIONS: &[&str] = &[
     "Bind the controller classes. MUD has no monitor mode, so the mode of the MUD manager applies.",

@@ -5,8 +5,8 @@ use std::fmt::Display;
 use wardmesh_domain::state::resources::segmentation::{Direction, Family, Prefix, Protocol};
 
 use super::{Export, join};
-use crate::segmentation::ipv6;
-use crate::segmentation::ruleset::Rule;
+use crate::ipv6;
+use crate::ruleset::Rule;
 
 const PRECONDITIONS: &[&str] = &[
     "Load with nft -f on a router that forwards the traffic of the devices. Traffic within a subnet is not filtered.",

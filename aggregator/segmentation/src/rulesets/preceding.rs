@@ -3,12 +3,12 @@
 //! Without a permit for replies, each term must itself spare them: by TCP's flags, or else by their source port.
 
 use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, Protocol};
+use wardmesh_inventory::services::administration;
 
 use super::forbidden::{Hosts, TUNNELS, both_ways, hosts_by_ports};
 use super::stateless::{Packets, Term};
-use crate::segmentation::addresses::AddressSet;
-use crate::segmentation::administration;
-use crate::segmentation::ruleset::{DHCP, DHCPV6, Ruleset, port_ranges, push_range};
+use crate::addresses::AddressSet;
+use crate::ruleset::{DHCP, DHCPV6, Ruleset, port_ranges, push_range};
 
 /// The terms for packets that travel in one direction.
 pub(super) fn denials(

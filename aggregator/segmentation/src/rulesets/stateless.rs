@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, Protocol};
+use wardmesh_inventory::services::administration;
 
-use crate::segmentation::addresses::AddressSet;
-use crate::segmentation::administration;
-use crate::segmentation::ruleset::{Rule, Ruleset, port_ranges, push_range};
+use crate::addresses::AddressSet;
+use crate::ruleset::{Rule, Ruleset, port_ranges, push_range};
 
 pub(super) const WIDENING: &str = "The filter is stateless, so it allows more than the policy: any packet that looks like a reply passes. \
     Where the devices may call a peer on every port, only its new TCP connections and pings are stopped.";

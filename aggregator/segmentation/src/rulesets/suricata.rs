@@ -7,9 +7,9 @@ use wardmesh_domain::state::resources::segmentation::{Direction, Family, Ports, 
 
 use super::forbidden::{both_ways, ports_by_peers};
 use super::{Export, join, plain};
-use crate::segmentation::addresses::AddressSet;
-use crate::segmentation::ruleset::Ruleset;
-use crate::segmentation::stamp::Part;
+use crate::addresses::AddressSet;
+use crate::ruleset::Ruleset;
+use crate::stamp::Part;
 
 const PRECONDITIONS: &[&str] = &[
     "Set exception-policy: ignore. With the default, starting inline cuts every open TCP connection.",

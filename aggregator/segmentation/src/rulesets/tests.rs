@@ -3,9 +3,9 @@
 use std::net::IpAddr;
 
 use wardmesh_common::id::{DeviceId, MintedId};
-use wardmesh_common::mud::Allowed;
 use wardmesh_common::net::Transport;
 use wardmesh_common::random::SplitMix64;
+use wardmesh_domain::mud::Allowed;
 use wardmesh_domain::state::resources::segmentation::{
     Definition, Direction, Draft, Entry, Ports, Protocol, Verdict,
 };
@@ -15,8 +15,8 @@ use wardmesh_domain::state::testkit::{at, site, tenant};
 use super::forbidden::hosts_by_ports;
 use super::stateless::{Packets, terms};
 use super::*;
-use crate::segmentation::addresses::AddressSet;
-use crate::segmentation::mud::import;
+use crate::addresses::AddressSet;
+use crate::mud::import;
 
 const SEEDS: u64 = 40;
 const HOSTS: [&str; 5] = ["10.0.0.5", "10.0.1.5", "8.8.8.8", "fd00::5", "2600::1"];

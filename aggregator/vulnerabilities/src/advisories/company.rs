@@ -1,9 +1,8 @@
 //! Recognises a manufacturer under its short, legal, former and brand names.
 
-use wardmesh_common::advisory::Maker;
-use wardmesh_domain::classify::{Knowledge, is_filler};
-
-use super::words::{is_among, spell, split};
+use wardmesh_domain::advisory::Maker;
+use wardmesh_inventory::classify::{Knowledge, is_filler};
+use wardmesh_inventory::words::{is_among, spell, split};
 
 /// Limits the companies in one vendor field, and the words of each.
 const NAMES_MAX: usize = 8;

@@ -7,12 +7,14 @@ mod tree;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde_json::Value;
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::size_of_record;
 use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
+use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
 use wardmesh_domain::state::vulnerabilities::publications::{
     Details, PUBLICATION_BYTES_MAX, ProductDetails, ProductStatus, Publication,
 };
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::words::fold;
 
 use self::schema::{Document, Head, Note};
 use self::statements::{Positions, Statements};
@@ -21,10 +23,7 @@ use super::entry::Entry;
 use super::identifier::Identifier;
 use super::name::Lexicon;
 use super::range::Range;
-use super::words::fold;
-use crate::files;
 use crate::recalls::abridged;
-use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
 
 const NAME_BYTES_MAX: usize = 4_096;
 
@@ -62,7 +61,7 @@ pub struct Csaf {
 /// [`CsafError`].
 pub fn read(bytes: &[u8]) -> Result<Csaf, CsafError> {
     let mut document: Document =
-        files::json(bytes).map_err(|cause| CsafError::Unreadable(cause.to_string()))?;
+        wardmesh_files::json(bytes).map_err(|cause| CsafError::Unreadable(cause.to_string()))?;
     let version = &document.document.csaf_version;
     if !matches!(version.as_str(), "2.0" | "2.1") {
         return Err(CsafError::Version(version.clone()));

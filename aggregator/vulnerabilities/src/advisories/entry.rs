@@ -1,14 +1,14 @@
 //! Interprets one product entry. Its version field may also hold models, part numbers or a condition.
 
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::vulnerabilities::advisories::AdvisedProduct;
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::version::Version;
+use wardmesh_inventory::words::{brackets, cut, has_digit, mentions, split};
 
 use super::name::Lexicon;
 use super::range::{BYTES_MAX, Range};
 use super::variants::Variants;
-use super::version::Version;
 use super::vocabulary::names_part;
-use super::words::{brackets, cut, has_digit, mentions, split};
 
 /// Words that rule out reading a version field as a list of models.
 const QUALIFIERS: &str = "above after all before below between build earlier except later newer not older only \
@@ -19,14 +19,14 @@ const ASIDES: [&str; 7] =
     ["discontinued", "end-of-life", "end of life", "global", "integrated into", "released", "u.s."];
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Entry {
+pub struct Entry {
     /// The products to which the range applies.
-    pub(crate) products: Variants,
+    pub products: Variants,
     /// Models from the version field, which are affected in every version.
-    pub(crate) models: Option<Variants>,
-    pub(crate) range: Range,
+    pub models: Option<Variants>,
+    pub range: Range,
     /// Advice on a further requirement that Wardmesh cannot observe.
-    pub(crate) condition: Option<String>,
+    pub condition: Option<String>,
     /// The operating system of the units that are meant, as in `Windows 7-Based`.
     pub(crate) system: Option<String>,
 }
@@ -57,7 +57,7 @@ pub fn coverage(product: &AdvisedProduct) -> Coverage {
 }
 
 impl Entry {
-    pub(crate) fn read(lexicon: &Lexicon, mut name: &str, versions: &str) -> Self {
+    pub fn read(lexicon: &Lexicon, mut name: &str, versions: &str) -> Self {
         let mut entry = Self::default();
         if versions.len() <= BYTES_MAX {
             entry.models = models(lexicon, name, versions);
@@ -182,7 +182,7 @@ fn is_part_number(item: &str) -> bool {
     letters.len() > 3
         && letters.contains('-')
         && letters.chars().all(|c| c.is_ascii_uppercase() || "- ".contains(c))
-        && !mentions(letters, super::version::LABELS)
+        && !mentions(letters, wardmesh_inventory::version::LABELS)
         && rest.chars().take_while(char::is_ascii_digit).count() >= 3
 }
 

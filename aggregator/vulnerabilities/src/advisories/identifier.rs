@@ -35,19 +35,19 @@ const CODE_NAMES: [(&str, &str); 12] = [
 
 /// A purl or CPE name, split into the package and its version.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Identifier {
+pub struct Identifier {
     /// `pkg:maven/org.example/parser` or `cpe:example:parser`, in lower case.
     pub(crate) package: String,
-    pub(crate) version: Option<String>,
+    pub version: Option<String>,
     /// The release of a distribution, such as `12` or `3.17.2`.
-    pub(crate) release: Option<String>,
+    pub release: Option<String>,
     pub(crate) epoch: Option<String>,
     /// The source package of a binary one, and its version if that differs.
-    pub(crate) source: Option<(String, Option<String>)>,
+    pub source: Option<(String, Option<String>)>,
 }
 
 impl Identifier {
-    pub(crate) fn read(text: &str) -> Option<Self> {
+    pub fn read(text: &str) -> Option<Self> {
         if !text.starts_with("pkg:") {
             let cpe = Cpe::read(text)?;
             let update = Some(&*cpe.update).filter(|update| !matches!(*update, "" | "*" | "-"));
@@ -84,7 +84,7 @@ impl Identifier {
     }
 
     /// The last segment of the package.
-    pub(crate) fn name(&self) -> &str {
+    pub fn name(&self) -> &str {
         self.package.rsplit(['/', ':']).next().unwrap_or_default()
     }
 

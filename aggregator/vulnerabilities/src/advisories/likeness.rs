@@ -1,12 +1,13 @@
 //! Decides whether an installed product is the one that a document names.
 
+use wardmesh_inventory::words::{find, is_among};
+
 use super::name::{Code, Line, Name};
 use super::vocabulary::{COMPANIONS, GENERATIONS, GENERIC, MODALITIES, PARTS, WEAK};
-use super::words::{find, is_among};
 
 /// The closest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Likeness {
+pub enum Likeness {
     Same,
     /// The document names every product of this kind by the vendor, as in `PET/CT Systems`.
     Kind,
@@ -18,7 +19,7 @@ pub(crate) enum Likeness {
 
 impl Name {
     /// Compares an advisory's product with an installed one. `title` is the advisory's.
-    pub(crate) fn likeness(&self, own: &Self, title: &Self) -> Option<Likeness> {
+    pub fn likeness(&self, own: &Self, title: &Self) -> Option<Likeness> {
         if let Some((class, line)) = self.modality().zip(own.line.as_ref()) {
             let strengths = self.field_strength().zip(own.field_strength());
             let is_same = class == line.class && strengths.is_none_or(|(named, own)| named == own);
@@ -232,12 +233,12 @@ impl Name {
     }
 
     /// The first term that identifies something.
-    pub(crate) fn head(&self) -> Option<&str> {
+    pub fn head(&self) -> Option<&str> {
         self.terms.iter().map(String::as_str).find(|term| !is_among(term, WEAK))
     }
 
     /// Whether the name or its product line has a word, in any spacing.
-    pub(crate) fn has(&self, word: &str) -> bool {
+    pub fn has(&self, word: &str) -> bool {
         find(&self.words, word).is_some()
             || self.line.iter().flat_map(|line| &line.words).any(|own| own == word)
     }

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wardmesh_domain::classify::Knowledge;
-use wardmesh_domain::classify::catalogue::Product;
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::classify::catalogue::Product;
+use wardmesh_inventory::words::{Word, find, fold, has_digit, is_among, spell, split};
 
 use super::company::{Company, catalogued};
 use super::vocabulary::{ABBREVIATIONS, GENERIC, WEAK, names_part};
-use super::words::{Word, find, fold, has_digit, is_among, spell, split};
 
 /// Words of a name that are compared. The longest name in CISA's medical advisories has 30.
 const WORDS_MAX: usize = 64;
@@ -32,7 +32,7 @@ pub(super) struct Line {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Name {
+pub struct Name {
     pub(super) words: Vec<Word>,
     /// The words that identify the product, other than its vendor and codes.
     pub(super) terms: Vec<String>,
@@ -43,7 +43,7 @@ pub(crate) struct Name {
 
 /// One company's part of the product catalogue.
 #[derive(Debug)]
-pub(crate) struct Lexicon {
+pub struct Lexicon {
     knowledge: Knowledge,
     pub(crate) company: Company,
     vendor: Vec<Word>,
@@ -194,7 +194,7 @@ impl Lexicon {
 
 impl Name {
     /// Reads running text, such as a title, without the catalogue.
-    pub(crate) fn prose(text: &str) -> Self {
+    pub fn prose(text: &str) -> Self {
         let words = split(text);
         Self { codes: parse(&words).1, words, ..Self::default() }
     }

@@ -4,8 +4,8 @@
 
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 
-use super::version::{LABELS, Relation, Version, is_date, span};
-use super::words::is_among;
+use wardmesh_inventory::version::{LABELS, Relation, Version, is_date, span};
+use wardmesh_inventory::words::is_among;
 
 /// Enough for a list of several hundred versions.
 pub(super) const BYTES_MAX: usize = 4_096;
@@ -68,14 +68,14 @@ pub struct Range {
 
 /// Ordered so that the minimum is a union and the maximum an intersection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Membership {
+pub enum Membership {
     Inside,
     Undecided(&'static str),
     Outside,
 }
 
 impl Range {
-    pub(crate) fn all() -> Self {
+    pub fn all() -> Self {
         Self { intervals: vec![Interval::default()], is_complete: true, ..Self::default() }
     }
 
@@ -132,7 +132,7 @@ impl Range {
         Self { is_exact: true, ..self }
     }
 
-    pub(crate) fn is_all(&self) -> bool {
+    pub fn is_all(&self) -> bool {
         self.excluded.is_empty() && self.intervals == [Interval::default()]
     }
 
@@ -140,7 +140,7 @@ impl Range {
         self.intervals.is_empty()
     }
 
-    pub(crate) fn contains(&self, version: &str) -> Membership {
+    pub fn contains(&self, version: &str) -> Membership {
         if self.is_all() {
             return Membership::Inside;
         }
@@ -184,7 +184,7 @@ impl Range {
     }
 
     /// The exclusive upper bound that an affected version has to reach.
-    pub(crate) fn first_unaffected(&self, version: Option<&str>) -> Option<&str> {
+    pub fn first_unaffected(&self, version: Option<&str>) -> Option<&str> {
         let version = version.and_then(Version::read);
         let interval = self.intervals.iter().rfind(|one| {
             version.as_ref().is_none_or(|version| one.contains(version) == Membership::Inside)

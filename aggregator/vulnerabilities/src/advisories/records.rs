@@ -22,8 +22,8 @@ use serde::de::IgnoredAny;
 use wardmesh_common::time::Timestamp;
 pub use wardmesh_domain::state::vulnerabilities::records::{CveRecord, Origin};
 use wardmesh_domain::state::vulnerabilities::records::{Form, Product, Span};
+use wardmesh_files::json_text;
 
-use crate::files::json_text;
 use crate::recalls::abridged;
 
 /// Characters that are kept of a description.
@@ -79,7 +79,7 @@ pub fn read(json: &str, layout: Option<Layout>) -> Result<CveRecord, String> {
         Layout::Osv => serde_json::from_str(json).map(|one: osv::Document| Ok(one.record())),
     };
     let mut record = record.map_err(|cause| format!("{:.200}", cause.to_string()))??;
-    if record.origin != Origin::Osv && wardmesh_common::advisory::cve(&record.id).is_none() {
+    if record.origin != Origin::Osv && wardmesh_domain::advisory::cve(&record.id).is_none() {
         return Err(format!("'{:.40}' is not a CVE ID", record.id));
     }
     if record.is_withdrawn {

@@ -3,9 +3,8 @@
 use std::cmp::Ordering;
 
 use wardmesh_domain::state::vulnerabilities::publications::Remediation;
-
-use super::version::{Relation, Version};
-use super::words::is_among;
+use wardmesh_inventory::version::{Relation, Version};
+use wardmesh_inventory::words::is_among;
 
 /// Words of a sentence about a version that cannot be installed yet.
 const NOT_YET: &str = "no not yet will planned plans scheduled upcoming future expected pending";
@@ -17,7 +16,7 @@ const BEFORE: &str = "before below prior than until earlier under";
 const FILLERS: &str = "to version release firmware software";
 
 /// Whether a remedy is the vendor's fix, or names the version as one that can be installed.
-pub(crate) fn offer(remedies: &[&Remediation], version: &str) -> bool {
+pub fn offer(remedies: &[&Remediation], version: &str) -> bool {
     let version = Version::read(version);
     remedies.iter().any(|remedy| match remedy.category.as_str() {
         "vendor_fix" => true,

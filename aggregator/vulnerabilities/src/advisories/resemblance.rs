@@ -3,9 +3,9 @@
 //! Each word counts by how much it tells. The score needs no other product, so an import's filter and the server agree on it.
 
 use wardmesh_common::text::distance;
+use wardmesh_inventory::words::{Word, is_among, split, texts};
 
 use super::vocabulary::{GENERIC, WEAK};
-use super::words::{Word, is_among, split, texts};
 
 /// From this score on, a product of the model's maker is probably that model.
 pub(crate) const STRONG: f32 = 0.55;
@@ -46,7 +46,7 @@ pub(crate) type Stem = [u8; 3];
 
 /// A name, prepared for comparison.
 #[derive(Debug, Default)]
-pub(crate) struct Terms {
+pub struct Terms {
     terms: Vec<Term>,
     folded: String,
     /// One letter for each term.
@@ -121,7 +121,7 @@ fn weight(word: &Word, of_vendor: &[String]) -> f32 {
 }
 
 impl Terms {
-    pub(crate) fn read(vendor: &str, name: &str) -> Self {
+    pub fn read(vendor: &str, name: &str) -> Self {
         let of_vendor = texts(vendor);
         let mut terms = Vec::<Term>::new();
         let mut words = split(name).into_iter().take(TERMS_MAX).peekable();
@@ -178,7 +178,7 @@ impl Terms {
     }
 
     /// The words before a model's first number, if they are distinctive: `smart ups`.
-    pub(crate) fn family(&self) -> Option<String> {
+    pub fn family(&self) -> Option<String> {
         let words =
             self.terms.iter().take_while(|term| !term.is_number()).filter(|term| term.weight > 0.0);
         let is_distinctive = words.clone().any(|term| term.weight >= DISTINCTIVE);
@@ -186,7 +186,7 @@ impl Terms {
     }
 
     /// Whether this name is a list that includes a whole family: `including Smart-UPS, Symmetra and Galaxy 3500`.
-    pub(crate) fn lists(&self, family: &str) -> bool {
+    pub fn lists(&self, family: &str) -> bool {
         let begins_at = |start: usize| {
             let mut rest = self.terms[start..].iter();
             family.split(' ').all(|word| rest.next().is_some_and(|term| term.text == word))
@@ -206,7 +206,7 @@ impl Terms {
     }
 
     /// The score of a source's product for this model.
-    pub(crate) fn resemblance(&self, product: &Self) -> f32 {
+    pub fn resemblance(&self, product: &Self) -> f32 {
         if !self.wanted_stems().any(|stem| product.stems.contains(&stem)) {
             return 0.0;
         }

@@ -3,10 +3,10 @@
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 
 use wardmesh_domain::state::vulnerabilities::records::{Form, Span};
+use wardmesh_inventory::version::{Relation, Version};
+use wardmesh_inventory::words::{has_digit, is_among};
 
 use super::range::{CHANGED_BY_SPREADSHEET, Membership, NOT_UNDERSTOOD, Range, admits, undecided};
-use super::version::{Relation, Version};
-use super::words::{has_digit, is_among};
 
 const BYTES_MAX: usize = 128;
 
@@ -14,7 +14,7 @@ const BYTES_MAX: usize = 128;
 const PRERELEASES: [&str; 8] = ["dev", "snapshot", "alpha", "beta", "milestone", "pre", "rc", "cr"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Scheme {
+pub enum Scheme {
     Debian,
     Rpm,
     Alpine,
@@ -32,7 +32,7 @@ pub(crate) enum Scheme {
 
 impl Scheme {
     /// The scheme of a package.
-    pub(crate) fn of(key: &str) -> Option<Self> {
+    pub fn of(key: &str) -> Option<Self> {
         Some(match key.strip_prefix("pkg:")?.split('/').next()? {
             "deb" => Self::Debian,
             "rpm" => Self::Rpm,
@@ -45,7 +45,7 @@ impl Scheme {
     }
 
     /// The position of an installed version relative to one that a record names.
-    pub(crate) fn relation(self, own: &str, named: &str) -> Relation {
+    pub fn relation(self, own: &str, named: &str) -> Relation {
         if own.eq_ignore_ascii_case(named) {
             return Relation::Ordered(Equal);
         }
@@ -192,11 +192,7 @@ impl Scheme {
     }
 
     /// Tests a version against a product's spans. Returns the span that decided.
-    pub(crate) fn contains<'a>(
-        self,
-        own: &str,
-        spans: &'a [Span],
-    ) -> (Membership, Option<&'a Span>) {
+    pub fn contains<'a>(self, own: &str, spans: &'a [Span]) -> (Membership, Option<&'a Span>) {
         // A manifest's requirement, such as `^2.1` or `[2.0,3.0)`, is no installed version.
         let is_requirement = own.starts_with(['^', '~', '<', '>', '[', '(']) || own.ends_with(".+");
         if (!has_digit(own) || is_requirement) && self != Self::Firmware {
@@ -330,7 +326,7 @@ pub(crate) fn is_unbounded(span: &Span) -> bool {
 }
 
 /// Spans in the notation of comparators, such as `>=8.6 <9.8 | 4.4`.
-pub(crate) fn describe(spans: &[Span]) -> String {
+pub fn describe(spans: &[Span]) -> String {
     let one = |span: &Span| {
         let (from, to) = match span.form {
             Form::Exact | Form::Text => ("", ""),

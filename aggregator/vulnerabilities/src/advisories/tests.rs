@@ -1,7 +1,7 @@
 //! Ranges and names as advisories, devices and inventories write them.
 
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::testkit::Dice;
+use wardmesh_inventory::classify::Knowledge;
 
 use super::company::Company;
 use super::entry::Entry;

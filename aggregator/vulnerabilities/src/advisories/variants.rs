@@ -1,12 +1,13 @@
 //! Expands a product field that names several products: lists, alternatives, brackets and exceptions.
 
+use wardmesh_inventory::words::{brackets, cut, fold, has_digit};
+
 use super::likeness::Likeness;
 use super::name::{Lexicon, Name};
 use super::vocabulary::names_part;
-use super::words::{brackets, cut, fold, has_digit};
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Variants {
+pub struct Variants {
     names: Vec<Name>,
     /// Folded abbreviations from brackets, which must be the whole installed name.
     abbreviations: Vec<String>,

@@ -1,6 +1,6 @@
 //! Words with a fixed role in product names. Model-labelled, from CISA's medical advisories.
 
-use super::words::{cut, mentions};
+use wardmesh_inventory::words::{cut, mentions};
 
 /// Words that describe a kind of product and identify none.
 pub(crate) const GENERIC: &str = "anaesthesia analyser analysis analyzer and automated bed bedside blood \

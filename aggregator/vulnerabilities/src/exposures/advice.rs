@@ -6,10 +6,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use wardmesh_inventory::keys::natural_key;
+
 use super::assessment::Assessment;
 use super::software::Software;
 use super::{Catalogue, Hit, Kind, Part, Standing};
-use crate::search::natural_key;
 
 /// Each candidate leads to at most one further one. Real chains have up to three.
 const TRIALS_MAX: usize = 8;
@@ -19,7 +20,7 @@ const OUTDATED_AFTER: Duration = Duration::from_hours(3 * 365 * 24);
 
 /// An update that closes some flaws of a product, and opens no exploited one.
 #[derive(Debug)]
-pub(crate) struct Update {
+pub struct Update {
     pub(crate) version: String,
     /// The product's flaws that the version still has, as positions in the catalogue. The most severe is first.
     pub(crate) stays_open: Arc<[u32]>,

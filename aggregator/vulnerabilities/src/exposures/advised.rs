@@ -4,9 +4,9 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::{Arc, LazyLock, OnceLock};
 
-use wardmesh_common::advisory::Versions;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::advisory::Versions;
 use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
 use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
 use wardmesh_domain::state::vulnerabilities::publications::{

@@ -5,17 +5,20 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 use wardmesh_common::id::TenantId;
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{Kind as _, RequiredAction, RequiredActions, ScanCheck, decode};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::inventory::assets::Listed;
 use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::vulnerabilities::advisories::Published;
-use wardmesh_domain::state::vulnerabilities::recalls::StoredRecall;
-use wardmesh_domain::state::vulnerabilities::sboms::StoredSbom;
-
 use wardmesh_domain::state::vulnerabilities::imports::Imports;
+use wardmesh_domain::state::vulnerabilities::recalls::StoredRecall;
 use wardmesh_domain::state::vulnerabilities::records::{CveRecord, Origin, StoredRecord};
+use wardmesh_domain::state::vulnerabilities::sboms::StoredSbom;
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::cmms::units::{Firmware, ListedUnit, ListedVersions, ModelClasses};
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_inventory::words::fold;
 
 use super::assessment::Assessment;
 use super::carry::Carried;
@@ -27,7 +30,6 @@ use super::products::links::Links;
 use super::recorded::index::{Index, watch_keys};
 use super::recorded::{derived, filter};
 use super::scanned::{Finding, Scans, Target};
-use super::software::listed::ListedVersions;
 use super::software::{self, Kind, Software, device};
 use super::support::{self, Support};
 use super::vendors::{self, Vendor};
@@ -35,8 +37,6 @@ use super::{Advised, Part, WatchList, vex};
 use crate::advisories::company::Company;
 use crate::advisories::name::Lexicon;
 use crate::advisories::records::unreadable;
-use crate::advisories::words::fold;
-use crate::cmms::units::Firmware;
 
 /// Everything that a tenant's devices are matched against.
 #[derive(Debug)]
@@ -306,7 +306,7 @@ impl Catalogue {
     ) -> Arc<Assessment> {
         let Some(listed) = listed else { return self.assess_software(software) };
         let mut software = software.to_vec();
-        software.iter_mut().for_each(|one| listed.apply(one));
+        software.iter_mut().for_each(|one| one.take_listed(listed));
         self.assess_software(&software)
     }
 
@@ -502,5 +502,15 @@ impl Catalogues {
         let catalogue = Arc::new(Catalogue::prepared(published, tenant, Knowledge::built_in()));
         self.cached.lock().insert(tenant.clone(), (published.print(), Arc::clone(&catalogue)));
         catalogue
+    }
+}
+
+impl Catalogue {
+    /// A listed unit with the class of its peers, unless the product catalogue knows its model.
+    pub fn unseen(&self, unit: &ListedUnit, classes: &ModelClasses) -> Unseen {
+        let mut unseen = unit.unseen();
+        let class = classes.inherited(unit).filter(|_| self.class_of(&unseen.listed).is_none());
+        unseen.listed.said.extend(class.map(|class| (Field::Class, class.to_owned())));
+        unseen
     }
 }

@@ -4,8 +4,9 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use wardmesh_domain::state::vulnerabilities::sboms::Component;
+use wardmesh_inventory::words::{fold, is_among};
 
-use super::software::{Software, known, windows};
+use super::software::{Software, known};
 use super::stated::Described;
 use super::vendors::{Position, Role};
 use super::verdict::{Pairing, Verdict};
@@ -15,7 +16,7 @@ use crate::advisories::identifier::Identifier;
 use crate::advisories::likeness::Likeness;
 use crate::advisories::name::Lexicon;
 use crate::advisories::vocabulary::{GENERIC, WEAK};
-use crate::advisories::words::{fold, is_among};
+use crate::exposures::software::windows::releases_named;
 
 /// Advisory entries by package, by folded name, and as `known:NAME` by catalogued software.
 #[derive(Debug)]
@@ -37,7 +38,7 @@ impl ComponentIndex {
             catalogue.advisories.iter().enumerate().filter(|(_, one)| one.statements.is_empty())
         {
             for (number, (product, details)) in advised.products().enumerate() {
-                if windows::releases_named(&product.vendor, &product.name).is_some() {
+                if releases_named(&product.vendor, &product.name).is_some() {
                     continue;
                 }
                 let known = known::named(&product.vendor, &product.name)

@@ -1,7 +1,6 @@
 //! Which devices were checked, which could not be, and why.
 
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::BuildHasher;
 
 use wardmesh_common::map::HashKey;
@@ -15,10 +14,11 @@ use super::reach::Service;
 use super::recorded::evaluate::{release_of, title};
 use super::recorded::index::{Names, exact_keys, watch_keys};
 use super::recorded::similar::Candidates;
-use super::software::{Kind, Software, known, windows};
+use super::software::{Kind, Software, known};
 use super::{Advised, Catalogue};
 use crate::advisories::identifier::{Identifier, split_key};
 use crate::advisories::records::osv;
+use crate::exposures::software::windows::releases_named;
 
 /// The reason that something was not checked. Of several, the first is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -284,7 +284,7 @@ impl Knows {
 
     fn of_product(product: &Product) -> u32 {
         let is_windows = split_key(&product.key)
-            .and_then(|(vendor, name)| windows::releases_named(vendor, name))
+            .and_then(|(vendor, name)| releases_named(vendor, name))
             .is_some();
         match known::of_key(&product.key) {
             _ if is_windows => Self::SYSTEM,
@@ -317,7 +317,7 @@ impl Knows {
                     .as_deref()
                     .and_then(Service::named)
                     .map_or(Self::COMPONENTS, Service::bit),
-                None if windows::releases_named(&one.vendor, &one.name).is_some() => Self::SYSTEM,
+                None if releases_named(&one.vendor, &one.name).is_some() => Self::SYSTEM,
                 None => Self::MODEL,
             });
         let all: Vec<u32> = products.into_iter().map(Self::of_product).chain(stated).collect();

@@ -3,14 +3,17 @@
 use std::cmp::Ordering;
 use std::sync::LazyLock;
 
-use wardmesh_common::advisory::Maker;
-use wardmesh_common::fingerprint::{File, Pack};
-use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::advisory::Maker;
+use wardmesh_domain::fingerprint::{File, Pack};
 use wardmesh_domain::packs::PRODUCTS;
 use wardmesh_domain::state::inventory::assets::Listed;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::{Evidence, Field};
 use wardmesh_domain::state::inventory::source::Source;
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::cmms::likeness::is_own;
+use wardmesh_inventory::version::{Relation, Version, is_version};
+use wardmesh_inventory::words::{fold, has_digit};
 
 use super::Standing;
 use super::reach::Service;
@@ -18,9 +21,6 @@ use super::software::{Kind, Software, known};
 use crate::advisories::company::Company;
 use crate::advisories::name::{Lexicon, brands};
 use crate::advisories::scheme::Scheme;
-use crate::advisories::version::{Relation, Version};
-use crate::advisories::words::{fold, has_digit};
-use crate::cmms::likeness::is_own;
 
 /// A product that a device has or is.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -82,11 +82,6 @@ fn firmware(
     let mut vendors: Vec<String> = vendors.iter().map(|name| (*name).to_owned()).collect();
     vendors.dedup();
     Software { vendors, doubt, ..Software::new(Kind::Firmware, installed) }
-}
-
-/// False for placeholders such as `N/A` and `0`.
-pub(crate) fn is_version(text: &str) -> bool {
-    (has_digit(text) || Version::read(text).is_some()) && !text.chars().all(|c| "0.".contains(c))
 }
 
 /// Whether an attribute gives the version of the device, and not of a toolkit, server or operating system on it.

@@ -9,11 +9,11 @@ use wardmesh_domain::state::inventory::evidence::Field;
 use super::Equipment;
 
 /// A report that was on its way when a person recorded a fix does not contradict it.
-pub(crate) const REPORT_DELAY: Duration = Duration::from_mins(15);
+pub const REPORT_DELAY: Duration = Duration::from_mins(15);
 
 /// The times at which a piece of equipment showed itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Sightings {
+pub struct Sightings {
     /// When it became known. For listed equipment, when its entry last changed.
     appeared: Option<Timestamp>,
     /// Each text with a version that it has reported, and the latest time that counts.

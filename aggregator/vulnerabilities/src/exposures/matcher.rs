@@ -16,18 +16,20 @@ use wardmesh_domain::state::inventory::unseen::site_or_placeholder;
 use wardmesh_domain::state::vulnerabilities::device_dispositions::{Remedy, Treatment, Treatments};
 use wardmesh_domain::state::vulnerabilities::dispositions::{Disposition, Target};
 use wardmesh_domain::state::vulnerabilities::recalls::Recall;
+use wardmesh_inventory::cmms::units::{Firmware, ListedVersions};
+use wardmesh_inventory::cmms::unseen::Unseen;
 
 use super::advice::Update;
 use super::assessment::Assessment;
 use super::coverage::{Checked, Feeds, Gap};
 use super::part::{Hit, Part};
-use super::priority::Rank;
+use super::priority::{self, Rank};
 use super::reach::{Offered, Reach};
 use super::scanned::Target as ScanTarget;
 use super::software::device;
 use super::{
-    Advised, Catalogue, Exposure, ListedVersions, Match, Priority, Sightings, Software, Standing,
-    Term, Unseen, Urgency, flaws, priority,
+    Advised, Catalogue, Exposure, Match, Priority, Sightings, Software, Standing, Term, Urgency,
+    flaws,
 };
 
 /// A retired device stays in the rankings for this time after it was last seen.
@@ -73,7 +75,7 @@ pub struct Assessed<'a> {
     /// It is retired and not seen, so it has no exposures.
     pub is_retired: bool,
     /// If its lists differ: the time of the latest import or answer behind its listed firmware.
-    pub(crate) listed_since: Option<Timestamp>,
+    pub listed_since: Option<Timestamp>,
 }
 
 /// An exposure after dispositions.
@@ -100,19 +102,19 @@ impl<'a> Rated<'a> {
     }
 
     /// Whether a later version is outside the affected ones, so that its version shows when it is mended.
-    pub(crate) fn is_outdated(&self) -> bool {
+    pub fn is_outdated(&self) -> bool {
         self.fixed_version().is_some() || self.hit.as_stated().is_some_and(|one| one.is_bounded)
     }
 
     /// The version that removes it. For a CVE record, that is the one which removes all of its software's.
-    pub(crate) fn fixed_version(&self) -> Option<&'a String> {
+    pub fn fixed_version(&self) -> Option<&'a String> {
         self.part.fix_of(self.hit)
     }
 }
 
 /// All that matching and ranking read from a piece of equipment.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub(crate) struct Traits {
+pub struct Traits {
     signature: Vec<u8>,
     offered: Offered,
     /// `None` for listed equipment, whose class may follow from its model.
@@ -142,7 +144,13 @@ impl<'a> Equipment<'a> {
         unseen.map_or(Self::Seen(device), Self::Unseen)
     }
 
-    pub(crate) fn traits(self) -> Traits {
+    /// The versions that the equipment lists suggest for it. `parts` has the members of a merged device.
+    pub fn listed_versions(self, lists: &Firmware, parts: &[DeviceId]) -> Option<ListedVersions> {
+        let seen = if let Self::Seen(device) = self { Some(device) } else { None };
+        lists.versions(self.id(), seen, parts)
+    }
+
+    pub fn traits(self) -> Traits {
         match self {
             Self::Seen(seen) => Traits {
                 signature: device::signature(seen),
@@ -249,7 +257,7 @@ impl<'a> Matcher<'a> {
                 ids.iter().flat_map(|id| sites.iter().map(|site| (*id, site.clone()))).collect();
         }
         let firmware = &self.catalogue.firmware;
-        placement.versions = firmware.versions(equipment, parts);
+        placement.versions = equipment.listed_versions(firmware, parts);
         let listed_since = firmware.ruling(id, parts).map(|ruling| ruling.since);
         Assessed { listed_since, ..self.assess_placed(tenant, equipment, &placement) }
     }
@@ -513,7 +521,7 @@ impl Assessed<'_> {
     }
 
     /// The checked update for the flaws of one of its products.
-    pub(crate) fn update(&self, product: &str) -> Option<Arc<Update>> {
+    pub fn update(&self, product: &str) -> Option<Arc<Update>> {
         self.assessment.update(self.catalogue, product)
     }
 
@@ -545,7 +553,7 @@ impl Assessed<'_> {
     }
 
     /// The name and version of each software, one to a line.
-    pub(crate) fn software_titles(&self) -> &str {
+    pub fn software_titles(&self) -> &str {
         self.assessment.titles()
     }
 
@@ -558,7 +566,7 @@ impl Assessed<'_> {
         Rank::of(exposure.standing, exposure.hit, self.offered, criticality)
     }
 
-    pub(crate) fn reach(&self, exposure: &Rated<'_>) -> Reach {
+    pub fn reach(&self, exposure: &Rated<'_>) -> Reach {
         self.offered.reach(exposure.hit.access)
     }
 

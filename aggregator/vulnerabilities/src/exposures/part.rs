@@ -87,13 +87,13 @@ pub(super) struct Bucket {
 pub struct Part {
     pub software: Arc<Software>,
     /// The software's name, spelt alike for all units of a catalogued model.
-    pub(crate) name: String,
+    pub name: String,
     /// In catalogue order.
     pub(super) hits: Vec<Hit>,
     pub(super) buckets: Vec<Bucket>,
     pub is_folded: bool,
     /// The highest version that a hit names as its fix.
-    pub(crate) fixed_version: Option<String>,
+    pub fixed_version: Option<String>,
     /// The advisory that names that version.
     pub(super) fixed_by: Option<u32>,
     pub(super) names: Names,
@@ -156,7 +156,7 @@ impl Part {
         }
         let (newest, fixed_by) = fixes
             .into_iter()
-            .max_by_key(|(version, _)| crate::search::natural_key(version))
+            .max_by_key(|(version, _)| wardmesh_inventory::keys::natural_key(version))
             .unzip();
         // A hospital cannot update a component by itself.
         let fixed_version = newest.filter(|_| !software.is_from_sbom()).map(str::to_owned);

@@ -2,11 +2,11 @@
 //!
 //! The three terms are per mille and are multiplied. Each states its reason, so that a user knows what to correct.
 
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::packs::Class;
 use wardmesh_domain::state::inventory::assets::Listed;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_inventory::classify::Knowledge;
 
 use super::part::Hit;
 use super::reach::Offered;
@@ -127,7 +127,7 @@ fn signs(rated: &Rated<'_>) -> String {
     }
 }
 
-pub(crate) fn critical(device: &Device) -> Term {
+pub fn critical(device: &Device) -> Term {
     let committed = device.answers().map(|answers| answers.traits.criticality);
     let class = device
         .value(Field::Class)

@@ -2,8 +2,7 @@
 
 use wardmesh_common::net::Transport::{self, Tcp, Udp};
 use wardmesh_domain::state::inventory::devices::Device;
-
-use crate::advisories::words::texts;
+use wardmesh_inventory::words::texts;
 
 struct Definition {
     /// The protocol's name in events and in `software.toml`.
@@ -74,7 +73,7 @@ const SERVICES: [Definition; 20] = [
 
 /// A position in the table of services.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct Service(u8);
+pub struct Service(u8);
 
 impl Service {
     fn all() -> impl Iterator<Item = (Self, &'static Definition)> {
@@ -140,7 +139,7 @@ impl Vector {
 
 /// The way to a flaw.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Access {
+pub struct Access {
     pub(super) vector: Vector,
     service: Option<Service>,
 }
@@ -205,7 +204,7 @@ impl Offered {
 
 /// How a flaw of one device can be reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Reach {
+pub enum Reach {
     Internet(Service),
     Inside(Service),
     /// The device was not seen to offer the flawed service, or the service is not known.

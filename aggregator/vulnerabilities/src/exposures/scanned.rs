@@ -12,16 +12,16 @@ use wardmesh_domain::state::State;
 use wardmesh_domain::state::inventory::source::Source;
 use wardmesh_domain::state::vulnerabilities::advisories::{Notice, Published};
 use wardmesh_domain::state::vulnerabilities::publications::{Details, Remediation, Score};
+use wardmesh_files::day_of;
+use wardmesh_inventory::local_time::iso_date;
+use wardmesh_inventory::scanner_exports::Scanner;
 
 use super::advised::SCANNED;
 use super::reach::Access;
 use super::{Advised, Catalogue, Hit, Installed, Kind, Match, Part, Software, Standing};
-use crate::feeds::freshness::iso_date;
-use crate::files::day_of;
-use crate::scans::Scanner;
 
 /// A device, and the site at which it was scanned.
-pub(crate) type Target = (DeviceId, SiteId);
+pub type Target = (DeviceId, SiteId);
 
 /// The position of a check, and its result without the time of day. Devices share the exposures of equal ones.
 pub(super) type Finding = (u32, ScanResult);

@@ -8,18 +8,21 @@ mod appliance;
 mod banners;
 mod component;
 pub(super) mod device;
-pub(crate) mod known;
+pub mod known;
 pub(super) mod listed;
 pub(super) mod updates;
-pub(super) mod windows;
+pub mod windows;
 
-use wardmesh_common::advisory::Maker;
+use wardmesh_domain::advisory::Maker;
 use wardmesh_domain::state::inventory::source::Source;
 
+use self::windows::Compared;
+
 pub(super) use self::component::of_sbom;
+use wardmesh_inventory::cmms::units::ListedVersions;
+use wardmesh_inventory::windows::Windows;
+
 use self::known::Known;
-use self::listed::ListedVersions;
-use self::windows::Windows;
 use super::reach::Service;
 use super::{Installed, Standing};
 use crate::advisories::identifier::Identifier;
@@ -75,7 +78,7 @@ pub struct Software {
     /// The sources' products that this model is also matched as.
     pub(super) linked: Vec<String>,
     /// Its linked product is a candidate that nobody has confirmed.
-    pub(crate) is_proposed: bool,
+    pub is_proposed: bool,
 }
 
 impl Software {
@@ -243,7 +246,7 @@ pub(super) fn contains(range: &str, versions: &[String]) -> Membership {
 
 /// For fuzzing: whether a text is a Windows release, or a banner with a product.
 #[cfg(any(test, feature = "testkit"))]
-pub(crate) fn names_software(text: &str) -> bool {
+pub fn names_software(text: &str) -> bool {
     let mentions = ["http.server", "ssh.software"].map(|key| banners::mentions(key, text));
     let version = banners::version_at(text.trim_start_matches(|one: char| !one.is_ascii_digit()));
     let package = version.and_then(|version| {

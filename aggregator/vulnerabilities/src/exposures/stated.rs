@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use wardmesh_inventory::version::Version;
+use wardmesh_inventory::windows::Windows;
+
 use super::reach::Access;
-use super::software::windows::Windows;
 use super::software::{Kind, Software};
 use super::vendors::{Position, Role};
 use super::verdict::{Pairing, Verdict, precedes};
@@ -14,7 +16,6 @@ use crate::advisories::entry::Entry;
 use crate::advisories::identifier::split_product;
 use crate::advisories::likeness::Likeness;
 use crate::advisories::range::Membership;
-use crate::advisories::version::Version;
 
 /// An exposure before dispositions.
 #[derive(Clone, Debug)]

@@ -19,12 +19,13 @@ use wardmesh_domain::state::vulnerabilities::sboms::Model;
 pub use self::cohorts::{Cohort, SharedExposure};
 pub use self::ranking::{Cursor, Selection};
 pub use self::totals::{Lead, Tally};
-use super::SOFTWARE_PREFIX;
+use wardmesh_inventory::cmms::unseen::Unseen;
+
 use super::assessment::Assessment;
 use super::priority::Rank;
 use super::reach::Offered;
 use super::recorded::index::watch_keys;
-use super::{Assessed, Catalogue, Equipment, Matcher, Standing, Unseen};
+use super::{Assessed, Catalogue, Equipment, Matcher, SOFTWARE_PREFIX, Standing};
 
 /// An exposure's place in the ranking.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -280,12 +281,12 @@ impl<'a> Surveyor<'a> {
         }
     }
 
-    pub(crate) const fn matcher(&self) -> &Matcher<'a> {
+    pub const fn matcher(&self) -> &Matcher<'a> {
         &self.matcher
     }
 
     /// The position of the group that ranks like some equipment; `None` if that is retired.
-    pub(crate) fn group_of(&mut self, assessed: &Assessed<'_>) -> Option<usize> {
+    pub fn group_of(&mut self, assessed: &Assessed<'_>) -> Option<usize> {
         if assessed.is_retired {
             return None;
         }
@@ -310,14 +311,14 @@ impl<'a> Surveyor<'a> {
     }
 
     /// The position of a set of sites.
-    pub(crate) fn site_set(&mut self, sites: Vec<SiteId>) -> u32 {
+    pub fn site_set(&mut self, sites: Vec<SiteId>) -> u32 {
         *self.site_sets.entry(sites).or_insert_with_key(|sites| {
             self.survey.site_sets.push(sites.clone());
             self.survey.site_sets.len() as u32 - 1
         })
     }
 
-    pub(crate) fn add_member(&mut self, group: usize, id: DeviceId, sites: u32, is_seen: bool) {
+    pub fn add_member(&mut self, group: usize, id: DeviceId, sites: u32, is_seen: bool) {
         self.survey.groups[group].members.push(Member { id, sites, is_seen });
     }
 

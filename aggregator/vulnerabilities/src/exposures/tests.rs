@@ -1,8 +1,7 @@
 //! Devices as sensors report them, held against advisories as CISA writes them.
 #![allow(clippy::unwrap_used)]
 
-use wardmesh_common::advisory::Versions;
-use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::advisory::Versions;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::inventory::evidence::Field;
@@ -10,6 +9,8 @@ use wardmesh_domain::state::inventory::labels::{Label, Speaker};
 use wardmesh_domain::state::testkit::{Fleet, says, tenant};
 use wardmesh_domain::state::vulnerabilities::advisories::Notice;
 use wardmesh_domain::state::vulnerabilities::device_dispositions::Treat;
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::testkit::fleet_at;
 
 use super::*;
 
@@ -22,7 +23,7 @@ fn notice(id: &str, vendor: &str, name: &str, versions: &str) -> Notice {
 
 /// What a device that says this is exposed to.
 fn exposures(said: &[&str], notices: &[Notice]) -> Vec<String> {
-    let mut fleet = Fleet::at(&["east"]);
+    let mut fleet = fleet_at(&["east"]);
     for notice in notices {
         fleet.apply(Action::Publish { tenant: tenant(), notice: notice.clone() });
     }
@@ -93,7 +94,7 @@ fn of_several_products_in_one_advisory_the_worst_answer_counts() {
 /// A dock speaks for the meters of a ward, and each says its own version.
 #[test]
 fn of_several_devices_behind_one_none_is_mended_by_another() {
-    let mut fleet = Fleet::at(&["east"]);
+    let mut fleet = fleet_at(&["east"]);
     fleet.apply(Action::Publish { tenant: tenant(), notice: notice("A", "Acme", "Meter", "<2.0") });
     let mut feed = fleet.feed(1);
     let said = |seconds, serial: &str, version: &str| {
@@ -124,7 +125,7 @@ fn standing(fleet: &Fleet) -> Standing {
 
 #[test]
 fn a_disposition_of_a_software_leaves_out_later_flaws() {
-    let mut fleet = Fleet::at(&["east"]);
+    let mut fleet = fleet_at(&["east"]);
     let apply = |fleet: &mut Fleet, action| {
         fleet.apply(action);
         fleet.now = fleet.now.plus(std::time::Duration::from_secs(1));
@@ -149,7 +150,7 @@ fn a_disposition_of_a_software_leaves_out_later_flaws() {
 
 #[test]
 fn what_was_accepted_is_open_again_where_the_advisory_says_more() {
-    let mut fleet = Fleet::at(&["east"]);
+    let mut fleet = fleet_at(&["east"]);
     let publish = |fleet: &mut Fleet, versions: &str| {
         let notice = notice("A", "OFFIS", "DCMTK", versions);
         fleet.apply(Action::Publish { tenant: tenant(), notice });
@@ -202,7 +203,7 @@ fn a_derived_model_and_firmware_are_matched() {
 
 #[test]
 fn a_firmware_label_and_a_new_class_count() {
-    let (mut fleet, station) = (Fleet::at(&["east"]), "02:00:00:00:00:01");
+    let (mut fleet, station) = (fleet_at(&["east"]), "02:00:00:00:00:01");
     let said = ["hl7.system_type=MDC_DEV_HDIALY_MACHINE_MDS", "hl7.model=D1", "hl7.firmware=1.5"];
     fleet.hear(&mut fleet.feed(1), &[says(station, 1, &said)]);
     let (device, values) = (fleet.device(station).id, vec![(Field::Software, "2.1".to_owned())]);
@@ -222,7 +223,7 @@ fn a_firmware_label_and_a_new_class_count() {
 
 #[test]
 fn an_interface_engine_has_none_of_its_senders_products() {
-    let (mut fleet, engine) = (Fleet::at(&["east"]), "02:00:00:00:00:01");
+    let (mut fleet, engine) = (fleet_at(&["east"]), "02:00:00:00:00:01");
     let messages =
         [["hl7.unit_id=A1^^^", "hl7.model=Alpha"], ["hl7.unit_id=B1^^^", "hl7.model=Beta"]];
     fleet.hear(&mut fleet.feed(1), &messages.map(|said| says(engine, 1, &said)));
@@ -233,7 +234,7 @@ fn an_interface_engine_has_none_of_its_senders_products() {
 
 #[test]
 fn a_catalogue_with_other_imports_keeps_its_documents() {
-    let mut fleet = Fleet::at(&["east"]);
+    let mut fleet = fleet_at(&["east"]);
     fleet.apply(Action::Publish { tenant: tenant(), notice: notice("A", "OFFIS", "DCMTK", "1.0") });
     let first = Catalogue::of(&fleet.state.published(), &tenant());
     let second = first.with_imports(fleet.state.imports(&tenant()));
@@ -244,9 +245,10 @@ fn a_catalogue_with_other_imports_keeps_its_documents() {
 #[test]
 fn software_is_derived_again_after_a_pack_import_but_not_after_a_feed_update() {
     use std::sync::Arc;
-    use wardmesh_domain::classify::ImportedPack;
 
-    let mut fleet = Fleet::at(&["east"]);
+    use wardmesh_inventory::classify::ImportedPack;
+
+    let mut fleet = fleet_at(&["east"]);
     let (mut feed, said) = (fleet.feed(1), ["dicom.implementation_version_name=OFFIS_DCMTK_362"]);
     fleet.hear(&mut feed, &[says("02:00:00:00:00:01", 1, &said)]);
     let device = fleet.state.devices(&tenant(), None).next().unwrap().clone();
@@ -271,7 +273,7 @@ fn software_is_derived_again_after_a_pack_import_but_not_after_a_feed_update() {
 
 #[test]
 fn a_serial_number_in_a_banner_without_known_software_makes_no_profile() {
-    let mut fleet = Fleet::at(&["east"]);
+    let mut fleet = fleet_at(&["east"]);
     let mut feed = fleet.feed(1);
     let agents = ["Pump/2.4 (SN5D93DC)", "Pump/2.4 (SNCB00A4)", "Pump/2.4 OpenSSL/1.0.2k"];
     for (at, agent) in (1..).zip(agents) {
@@ -288,7 +290,7 @@ fn a_model_from_an_answer_about_a_fleet_is_never_checked() {
     use wardmesh_domain::state::inventory::source::Source;
     use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
-    let mut fleet = Fleet::at(&["east"]);
+    let mut fleet = fleet_at(&["east"]);
     let said = ["hl7.manufacturer=Acme", "hl7.model=Aerolo", "hl7.software=3.1"];
     fleet.hear(&mut fleet.feed(1), &[says("02:00:00:00:00:01", 1, &said)]);
     fleet

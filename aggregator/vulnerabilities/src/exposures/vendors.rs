@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::vulnerabilities::recalls::StoredRecall;
 use wardmesh_domain::state::vulnerabilities::sboms::StoredSbom;
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::words::{fold, has_digit};
 
 use super::memo::Memo;
 use super::{Advised, Catalogue, Software};
@@ -14,7 +15,6 @@ use crate::advisories::entry::Entry;
 use crate::advisories::identifier::spelled;
 use crate::advisories::likeness::Likeness;
 use crate::advisories::name::{Lexicon, Name};
-use crate::advisories::words::{fold, has_digit};
 
 /// The positions of an advisory in the catalogue and of a product in the advisory.
 pub(super) type Position = (usize, usize);

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use wardmesh_domain::state::vulnerabilities::advisories::AdvisedProduct;
 use wardmesh_domain::state::vulnerabilities::publications::{ProductDetails, ProductStatus};
+use wardmesh_inventory::version::{Relation, Version};
 
 use super::software::Software;
 use super::vendors::{Position, Role};
@@ -15,7 +16,6 @@ use crate::advisories::entry::Entry;
 use crate::advisories::likeness::Likeness;
 use crate::advisories::range::{Membership, NOT_UNDERSTOOD, Range};
 use crate::advisories::remedies;
-use crate::advisories::version::{Relation, Version};
 use crate::recalls::abridged;
 
 const ALL_VERSIONS: &str = "every version is affected";

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_common::advisory::Scored;
+use wardmesh_domain::advisory::Scored;
+use wardmesh_files::{Faults, Headings, Sheet};
 
 use super::{CVE, cve};
-use crate::files::{Faults, Headings, Sheet};
 
 pub(super) const SCORE: Headings<'_> = &["epss", "epssscore", "epssprobability"];
 

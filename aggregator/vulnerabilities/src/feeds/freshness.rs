@@ -3,9 +3,10 @@
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 use wardmesh_domain::state::vulnerabilities::imports::Imports;
+use wardmesh_files::days;
+use wardmesh_inventory::local_time::{iso_date, year_of};
 
 use crate::exposures::OTHER_FILE;
-use crate::files::days;
 
 /// Begins the version of a file that has no date of its own.
 const UNDATED: &str = "imported ";
@@ -88,14 +89,6 @@ pub fn bulk_state(imports: &Imports, feed: Feed) -> (Option<Timestamp>, Option<u
 /// The latest year whose feed must exist. A new year's appears within its first days.
 pub fn last_nvd_year(at: Timestamp) -> u16 {
     year_of(at.minus(std::time::Duration::from_hours(7 * 24)))
-}
-
-pub fn year_of(time: Timestamp) -> u16 {
-    time.rfc3339_millis().as_str().get(..4).and_then(|year| year.parse().ok()).unwrap_or_default()
-}
-
-pub fn iso_date(time: Timestamp) -> String {
-    format!("{:.10}", time.to_rfc3339_millis())
 }
 
 /// The version for a file without a date.

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use wardmesh_common::advisory::KnownExploited;
+use wardmesh_domain::advisory::KnownExploited;
 use wardmesh_domain::documents::{RequiredAction, RequiredActions};
+use wardmesh_files::{Faults, FileError, Sheet, days, json};
+use wardmesh_inventory::local_time::iso_date;
 
-use super::freshness::iso_date;
 use super::{CVE, cve};
 use crate::advisories::records::is_link;
-use crate::files::{Faults, FileError, Sheet, days, json};
 use crate::recalls::abridged;
 
 /// The length that is kept of one entry's advice. CISA's longest action has about 700 characters.

@@ -11,9 +11,8 @@ mod kev;
 
 pub use kev::required_actions;
 
-use wardmesh_common::advisory::Document;
-
-use super::files::{Faults, FileError, Headings, Sheet, text};
+use wardmesh_domain::advisory::Document;
+use wardmesh_files::{Faults, FileError, Headings, Sheet, text};
 
 const CVE: Headings<'_> = &["cve", "cveid"];
 
@@ -47,7 +46,7 @@ pub fn is_unrelated(bytes: &[u8]) -> bool {
 }
 
 fn mentions_feed_columns(text: &str) -> bool {
-    let start = super::files::plain(&format!("{text:.4096}"));
+    let start = wardmesh_files::plain(&format!("{text:.4096}"));
     start.contains("cve")
         && epss::SCORE.iter().chain(kev::OWN_COLUMNS).any(|name| start.contains(name))
 }
@@ -77,6 +76,6 @@ fn table(bytes: &[u8]) -> Result<Document, Faults> {
 
 /// The year and number of a CVE ID.
 fn cve(cell: &str) -> Result<(u16, u32), String> {
-    let id = wardmesh_common::advisory::cve(&cell.to_ascii_uppercase());
+    let id = wardmesh_domain::advisory::cve(&cell.to_ascii_uppercase());
     id.ok_or_else(|| format!("'{cell:.40}' is not a CVE ID"))
 }

@@ -1,11 +1,11 @@
 //! Looks up when an operating system lost security support, in `knowledge/end-of-life.txt`.
 
-use crate::feeds::freshness::iso_date;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::LazyLock;
 
 use wardmesh_common::time::Timestamp;
+use wardmesh_inventory::local_time::iso_date;
 
 const SOURCE: &str = include_str!("../../../knowledge/end-of-life.txt");
 

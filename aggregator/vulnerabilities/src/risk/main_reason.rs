@@ -9,7 +9,7 @@ use crate::exposures::{Rated, Standing};
 
 impl<'a> Risk<'a> {
     /// The strongest concern of the largest factor, after mitigations. Empty without a threat.
-    pub(crate) fn main_reason(&self) -> String {
+    pub fn main_reason(&self) -> String {
         self.main_concern().map(|concern| in_words(concern.cause)).unwrap_or_default()
     }
 

@@ -15,9 +15,10 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::weights::Factor;
 use wardmesh_domain::state::vulnerabilities::device_dispositions::Treatments;
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_inventory::local_time::iso_date;
 
-use crate::exposures::{Assessed, Catalogue, Checked, Equipment, Feeds, Matcher, Unseen, Urgency};
-use crate::feeds::freshness::iso_date;
+use crate::exposures::{Assessed, Catalogue, Checked, Equipment, Feeds, Matcher, Urgency};
 
 mod concerns;
 mod end_of_life;
@@ -34,7 +35,7 @@ use end_of_life::EndOfLife;
 pub use end_of_life::count_passed as ended_systems;
 pub use open_findings::{DeviceFindings, FindingCursor};
 pub use profile::{Named, Profile, ProfileKey};
-pub(crate) use remedy::Step;
+pub use remedy::Step;
 pub use remedy::{Kind, Remedy};
 use score::THREATS;
 pub use score::{LEVELS, Weights, level};
@@ -202,7 +203,7 @@ impl<'a> Risk<'a> {
         self.support_ended().map(iso_date)
     }
 
-    pub(crate) fn support_ended(&self) -> Option<Timestamp> {
+    pub fn support_ended(&self) -> Option<Timestamp> {
         self.concerns.iter().find_map(|concern| match concern.cause {
             Cause::EndOfLife(_, end) => Some(end.at),
             _ => None,

@@ -9,12 +9,13 @@ use wardmesh_domain::state::State;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::vulnerabilities::device_dispositions::{Remedy, Treatment};
 use wardmesh_domain::state::vulnerabilities::dispositions::Target;
+use wardmesh_inventory::cmms::units::ListedVersions;
+use wardmesh_inventory::cmms::unseen::Unseen;
 
 use super::concerns::{Cause, Concern};
 use super::{OpenFinding, Risk, Scorer};
 use crate::exposures::{
-    Assessed, Equipment, ListedVersions, Matcher, Placement, ScannedDevices, Sightings, Traits,
-    Unseen,
+    Assessed, Equipment, Matcher, Placement, ScannedDevices, Sightings, Traits,
 };
 
 /// The units and sites that a tenant's dispositions and scans name. No other ID or site can change a score.
@@ -64,7 +65,7 @@ pub struct ProfileKey {
 }
 
 impl ProfileKey {
-    pub(crate) const fn is_retired(&self) -> bool {
+    pub const fn is_retired(&self) -> bool {
         self.placement.is_retired
     }
 
@@ -112,22 +113,22 @@ impl ProfileKey {
 
 /// A profile with a copy of its first device, which stands for the others.
 pub struct Profile {
-    pub(crate) key: ProfileKey,
-    pub(crate) sample: Device,
-    pub(crate) unseen: Option<Unseen>,
+    pub key: ProfileKey,
+    pub sample: Device,
+    pub unseen: Option<Unseen>,
 }
 
 impl Profile {
-    pub(crate) fn findings(&self) -> &[Arc<OpenFinding>] {
+    pub fn findings(&self) -> &[Arc<OpenFinding>] {
         &self.key.findings
     }
 
-    pub(crate) const fn versions(&self) -> Option<&ListedVersions> {
+    pub const fn versions(&self) -> Option<&ListedVersions> {
         self.key.placement.versions.as_ref()
     }
 
     /// The exposures of each device of this profile.
-    pub(crate) fn assessed<'d, 'a: 'd>(&'d self, matcher: &Matcher<'a>) -> Assessed<'d> {
+    pub fn assessed<'d, 'a: 'd>(&'d self, matcher: &Matcher<'a>) -> Assessed<'d> {
         let equipment = Equipment::of(&self.sample, self.unseen.as_ref());
         matcher.assess_placed(&self.sample.tenant, equipment, &self.key.placement)
     }
@@ -135,11 +136,7 @@ impl Profile {
 
 impl Scorer<'_> {
     /// Passes the risk of each device of a profile to `read`.
-    pub(crate) fn assess_profile<T>(
-        &mut self,
-        profile: &Profile,
-        read: impl FnOnce(&Risk<'_>) -> T,
-    ) -> T {
+    pub fn assess_profile<T>(&mut self, profile: &Profile, read: impl FnOnce(&Risk<'_>) -> T) -> T {
         let assessed = profile.assessed(&self.matcher);
         self.score(&profile.sample, &assessed, profile.findings(), read)
     }

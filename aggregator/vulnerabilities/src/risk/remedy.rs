@@ -62,15 +62,15 @@ pub enum Kind {
 pub struct Step {
     pub remedy: Remedy,
     /// The fall in the score after this step alone, in tenths of a point.
-    pub(crate) reduction: u16,
+    pub reduction: u16,
     /// Sorted positions in the catalogue.
-    pub(crate) advisories: Vec<usize>,
+    pub advisories: Vec<usize>,
     /// The positions of the flaws that an update leaves open.
-    pub(crate) stays_open: Arc<[u32]>,
+    pub stays_open: Arc<[u32]>,
     /// The highest among the open flaws that it addresses.
-    pub(crate) urgency: Option<Urgency>,
+    pub urgency: Option<Urgency>,
     /// A source's words for the step.
-    pub(crate) detail: Option<String>,
+    pub detail: Option<String>,
 }
 
 /// The concerns that one step addresses. The flaws of a product have the kind `Update`, whatever its step is.
@@ -211,7 +211,7 @@ impl Remedy {
     }
 
     /// The keys that name this remedy. Without `@VERSION` at its end, the key of a product names each step for that product.
-    pub(crate) fn names(&self) -> impl Iterator<Item = String> {
+    pub fn names(&self) -> impl Iterator<Item = String> {
         let kinds = Kind::ALL.into_iter().filter(|(kind, _)| {
             *kind == self.kind || kind.is_of_product() && self.kind.is_of_product()
         });
@@ -222,12 +222,12 @@ impl Remedy {
     }
 
     /// The key with the version, if there is one. It may name further remedies of the product.
-    pub(crate) fn versioned_key(&self) -> String {
+    pub fn versioned_key(&self) -> String {
         self.version.iter().fold(self.key(), |key, version| format!("{key}@{version}"))
     }
 
     /// The key that names no other remedy. It ends in `#` and a hash of the instruction.
-    pub(crate) fn exact_key(&self) -> String {
+    pub fn exact_key(&self) -> String {
         let hash = HEXLOWER.encode(&Sha256::digest(self.instruction(None)));
         format!("{}#{hash:.HASH_DIGITS$}", self.versioned_key())
     }

@@ -1,11 +1,11 @@
 //! Sums up risk scores and rates for their trends.
 
-use wardmesh_domain::classify::Category;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::source::Source;
 use wardmesh_domain::state::resources::risk_history::RiskTally;
 use wardmesh_domain::state::resources::site_rates::SiteCounts;
+use wardmesh_inventory::classify::Category;
 
 use super::{LEVELS, Risk};
 use crate::exposures::{Checked, Standing};
@@ -37,7 +37,7 @@ pub fn mean(tally: &RiskTally) -> f64 {
 
 impl Risk<'_> {
     /// Whether an open exposure is known to be exploited.
-    pub(crate) fn has_exploited_flaw(&self) -> bool {
+    pub fn has_exploited_flaw(&self) -> bool {
         let mut all = self.assessed.exposures();
         all.any(|one| {
             one.hit.is_exploited && matches!(one.standing, Standing::Affected | Standing::Likely)
@@ -45,7 +45,7 @@ impl Risk<'_> {
     }
 
     /// Whether it has an open exposure; `None` if that cannot be ruled out.
-    pub(crate) fn is_exposed(&self) -> Option<bool> {
+    pub fn is_exposed(&self) -> Option<bool> {
         let has = |standings: &[Standing]| {
             self.assessed.exposures().any(|one| standings.contains(&one.standing))
         };

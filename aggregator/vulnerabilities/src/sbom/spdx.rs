@@ -5,10 +5,10 @@ use std::collections::HashMap;
 use serde_json::{Value, json};
 use wardmesh_domain::state::vulnerabilities::publications::ProductStatus;
 use wardmesh_domain::state::vulnerabilities::sboms::{Component, Sbom, Statement};
+use wardmesh_files::lines;
 
 use super::{ITEMS_MAX, add_component, add_statement, items, prefer_cve, prose, text};
 use crate::advisories::identifier::Identifier;
-use crate::files::lines;
 
 /// Package URLs and CPE names of one package.
 const REFERENCES_MAX: usize = 256;

@@ -10,7 +10,7 @@ const LISTS: [&str; 6] =
     ["affects", "components", "ratings", "references", "versions", "vulnerabilities"];
 
 pub(super) fn to_json(text: &str) -> Result<Value, String> {
-    let document = crate::files::xml(text, NODES_MAX)?;
+    let document = wardmesh_files::xml(text, NODES_MAX)?;
     let root = document.root_element();
     let version =
         root.tag_name().namespace().and_then(|uri| uri.split_once("cyclonedx.org/schema/bom/"));

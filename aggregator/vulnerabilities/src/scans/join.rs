@@ -7,13 +7,13 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_inventory::cmms::likeness::are_other_macs;
+use wardmesh_inventory::cmms::matching::Known;
+use wardmesh_inventory::cmms::units::Units;
 
 use super::Report;
 use super::listed::Candidates;
 use super::report::{Host, Scan};
-use crate::cmms::likeness::are_other_macs;
-use crate::cmms::matching::Known;
-use crate::cmms::units::Units;
 
 /// The devices that results may join.
 pub struct Inventory<'a> {

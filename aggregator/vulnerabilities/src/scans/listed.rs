@@ -5,10 +5,10 @@ use std::net::IpAddr;
 
 use wardmesh_common::id::SiteId;
 use wardmesh_common::net::MacAddress;
+use wardmesh_inventory::cmms::likeness::are_other_macs;
+use wardmesh_inventory::cmms::units::{ListedUnit, Units, is_same_host};
 
 use super::report::Host;
-use crate::cmms::likeness::are_other_macs;
-use crate::cmms::units::{ListedUnit, Units, is_same_host};
 
 #[derive(PartialEq, Eq, Hash)]
 enum Key {

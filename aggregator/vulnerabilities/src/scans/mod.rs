@@ -10,10 +10,9 @@
 use std::io::Read;
 
 use wardmesh_common::time::Timestamp;
+use wardmesh_files::{Content, Faults};
+use wardmesh_inventory::scanner_exports::{Format, Scanner};
 
-use crate::files::{self, Content, Faults};
-
-mod format;
 mod join;
 mod listed;
 mod merge;
@@ -25,7 +24,6 @@ mod tests;
 mod waiting;
 mod xml;
 
-pub use format::{Format, Scanner};
 pub use join::{Inventory, Unmatched};
 pub use plan::{Plan, late_joins, relocation, removal};
 pub use report::Report;
@@ -33,7 +31,7 @@ pub use waiting::WAITING_DAYS;
 
 /// Reads an export. `undated` is the time of the results that have none.
 pub fn read(file: impl Read, undated: Timestamp) -> Result<Report, Faults> {
-    files::with_content(file, |content| match (Format::of_content(&content), content) {
+    wardmesh_files::with_content(file, |content| match (Format::of_content(&content), content) {
         (Some(Format::Xml(scanner)), Content::Text(stream)) => {
             xml::read(scanner, stream, undated).map_err(Faults::of_file)
         }

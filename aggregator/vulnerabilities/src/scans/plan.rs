@@ -11,10 +11,11 @@ use wardmesh_domain::state::State;
 use wardmesh_domain::state::inventory::unseen::site_or_placeholder;
 use wardmesh_domain::state::resources::documents::{ABSENT, CHANGES_MAX, Change, Document};
 use wardmesh_domain::state::vulnerabilities::advisories::Published;
+use wardmesh_inventory::scanner_exports::Scanner;
 
 use super::listed::Candidates;
 use super::report::{add_cves, keep_latest};
-use super::{Inventory, Report, Scanner, Unmatched, merge, waiting};
+use super::{Inventory, Report, Unmatched, merge, waiting};
 
 /// The bodies of one batch, well below the size of a log entry.
 const BATCH_BYTES: usize = 1 << 20;

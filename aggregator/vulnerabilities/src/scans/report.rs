@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use wardmesh_common::advisory;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
+use wardmesh_domain::advisory;
 use wardmesh_domain::documents::{ScanCheck, ScanResult};
+use wardmesh_files::{Notation, plain};
+use wardmesh_inventory::scanner_exports::Scanner;
 
-use super::Scanner;
 use crate::advisories::{Rating, tenths};
-use crate::files::{self, Notation, plain};
 use crate::recalls::abridged;
 
 /// Characters that are kept of a check's texts.
@@ -239,7 +239,7 @@ impl Report {
             return Err(format!("'{:.40}' is not an IP address or a host name", entry.host));
         }
         let at = match entry.time.parse::<u32>() {
-            _ if files::is_blank(entry.time) => {
+            _ if wardmesh_files::is_blank(entry.time) => {
                 self.has_undated |= self.launched_at.is_none();
                 self.launched_at.unwrap_or(self.undated)
             }
@@ -249,7 +249,11 @@ impl Report {
                 .time(entry.time)
                 .map_err(|why| format!("'{:.40}': {why}", entry.time))?,
         };
-        let macs = entry.mac.split([',', '\n']).filter_map(|one| files::mac(one.trim())).collect();
+        let macs = entry
+            .mac
+            .split([',', '\n'])
+            .filter_map(|one| wardmesh_files::mac(one.trim()))
+            .collect();
         Ok(Host { ip, name: format!("{name:.253}").to_lowercase(), macs, at })
     }
 
@@ -348,7 +352,7 @@ pub(super) fn keep_latest(
     check: &str,
     new: ScanResult,
 ) {
-    let rank = |one: &ScanResult| (files::day_of(one.at), !one.is_fixed, one.is_confirmed);
+    let rank = |one: &ScanResult| (wardmesh_files::day_of(one.at), !one.is_fixed, one.is_confirmed);
     let known = results.entry(check.to_owned()).or_insert(new);
     if rank(&new) > rank(known) {
         *known = new;

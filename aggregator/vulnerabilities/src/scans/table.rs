@@ -1,10 +1,11 @@
 //! The CSV exports of Nessus, Tenable, Qualys and Greenbone. They differ only in their headings.
 
 use wardmesh_common::time::Timestamp;
+use wardmesh_files::{Choices, Content, Faults, Row, Sheet, plain};
+use wardmesh_inventory::scanner_exports::Scanner;
 
+use super::Report;
 use super::report::Entry;
-use super::{Report, Scanner};
-use crate::files::{Choices, Content, Faults, Row, Sheet, plain};
 
 /// Each field's name, then its headings, the best first.
 const FIELDS: [&str; 17] = [

@@ -10,12 +10,13 @@ use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{ScanHost, WaitingHost, WaitingHosts};
 use wardmesh_domain::state::size_of_record;
+use wardmesh_files::day_of;
+use wardmesh_inventory::scanner_exports::Scanner;
 
 use super::join::Place;
 use super::listed::Candidates;
 use super::report::{Host, Scan};
-use super::{Inventory, Report, Scanner, merge};
-use crate::files::day_of;
+use super::{Inventory, Report, merge};
 
 /// A host waits for this many days after the latest import that had it.
 pub const WAITING_DAYS: u64 = 90;

@@ -3,10 +3,11 @@
 use std::collections::HashMap;
 
 use wardmesh_common::time::Timestamp;
+use wardmesh_files::{Element, Elements, Stream};
+use wardmesh_inventory::scanner_exports::Scanner;
 
+use super::Report;
 use super::report::Entry;
-use super::{Report, Scanner};
-use crate::files::{Element, Elements, Stream};
 
 /// Bytes of the results and checks of a Qualys asset report, which are held until both are read.
 const HELD_BYTES_MAX: usize = 128 << 20;

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use wardmesh_analysis::exposures::{Catalogue, Surveyor};
 use wardmesh_benches::cluster::option;
 use wardmesh_benches::hundred::{Feeds, Node, TENANT_DEVICES};
 use wardmesh_benches::process::Usage;
@@ -15,10 +14,11 @@ use wardmesh_benches::stopwatch::{memcpy_per_second, quickest};
 use wardmesh_common::id::TenantId;
 use wardmesh_common::wire::frame::Frame;
 use wardmesh_common::wire::v1;
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::deviations::LEARNING;
+use wardmesh_inventory::classify::Knowledge;
 use wardmesh_raft::proposer::JOINED_EVENTS_MAX;
+use wardmesh_vulnerabilities::exposures::{Catalogue, Surveyor};
 
 /// Devices, turns of all of them that are measured once they are known, and events a second that are wanted.
 const NETWORKS: [(u64, u64, f64); 3] =

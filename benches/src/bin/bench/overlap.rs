@@ -4,7 +4,6 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
-use wardmesh_analysis::networks::survey::Survey;
 use wardmesh_benches::cluster::option;
 use wardmesh_benches::report::Report;
 use wardmesh_benches::stopwatch::{Stopwatch, quickest};
@@ -18,6 +17,7 @@ use wardmesh_common::wire::frame::{Frame, Schema, Seal, seal};
 use wardmesh_common::wire::v1::BatchBuilder;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::{Action, Command, DefineSite, Enrol, OpenEpoch, Submission};
+use wardmesh_inventory::networks::survey::Survey;
 use wardmesh_store::rollups::{Query, Retention, Rollups};
 
 /// Midnight UTC.

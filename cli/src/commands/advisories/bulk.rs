@@ -3,14 +3,14 @@
 use std::cell::{OnceCell, RefCell};
 use std::io::{self, Read, Seek};
 
-use wardmesh_analysis::advisories::records::archive::{Item, Seekable, WalkError, Walker};
-use wardmesh_analysis::advisories::records::products::Collected;
-use wardmesh_analysis::advisories::records::sweep::Sweep;
-use wardmesh_analysis::exposures::{Filter, WatchList};
-use wardmesh_analysis::feeds::is_unrelated;
 use wardmesh_common::clock;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;
+use wardmesh_vulnerabilities::advisories::records::archive::{Item, Seekable, WalkError, Walker};
+use wardmesh_vulnerabilities::advisories::records::products::Collected;
+use wardmesh_vulnerabilities::advisories::records::sweep::Sweep;
+use wardmesh_vulnerabilities::exposures::{Filter, WatchList};
+use wardmesh_vulnerabilities::feeds::is_unrelated;
 
 use crate::commands::prelude::*;
 use crate::feeds::PATH;

@@ -9,12 +9,12 @@ use data_encoding::HEXLOWER;
 use digest_io::IoWrapper;
 use sha2::digest::Update;
 use sha2::{Digest, Sha256, Sha512};
-use wardmesh_analysis::files::text;
+use wardmesh_files::text;
+use wardmesh_vulnerabilities::advisories::records::archive;
 
 use super::bulk;
 use crate::failure::Failure;
 use crate::input;
-use wardmesh_analysis::advisories::records::archive;
 
 /// The files themselves, and every document in the folders by the ends of their names, in the order of their paths.
 ///

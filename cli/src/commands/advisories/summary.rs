@@ -9,11 +9,12 @@ pub(super) fn print(advisory: &Value, out: &mut dyn Write) -> io::Result<()> {
     let each = |name: &'static str, member: &str, text: fn(&Value) -> String| {
         items(&advisory[member]).iter().map(|one| (name, text(one))).collect::<Vec<_>>()
     };
-    let severity =
-        match at(advisory, "/id").starts_with(wardmesh_analysis::advisories::letter::PREFIX) {
-            true => format!("{}, by the vendor", at(advisory, "/severity")),
-            false => joined(advisory, &["/severity", "/cvss"], ", CVSS "),
-        };
+    let severity = match at(advisory, "/id")
+        .starts_with(wardmesh_vulnerabilities::advisories::letter::PREFIX)
+    {
+        true => format!("{}, by the vendor", at(advisory, "/severity")),
+        false => joined(advisory, &["/severity", "/cvss"], ", CVSS "),
+    };
     let head = vec![
         ("Advisory", joined(advisory, &["/id", "/title"], ": ")),
         ("Withdrawn", if advisory["withdrawn"] == true { "yes" } else { "" }.to_owned()),

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use clap::Parser;
 use url::Url;
-use wardmesh_analysis::advisories::records::osv::ECOSYSTEMS;
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;
+use wardmesh_vulnerabilities::advisories::records::osv::ECOSYSTEMS;
 
 use super::bulk::Importer;
 use crate::commands::prelude::*;

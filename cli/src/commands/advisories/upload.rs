@@ -4,11 +4,11 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use wardmesh_analysis::advisories::records::sweep::Sweep;
-use wardmesh_analysis::feeds::freshness::SYNCED;
-use wardmesh_analysis::feeds::is_unrelated;
-use wardmesh_analysis::{exposures, recalls};
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;
+use wardmesh_vulnerabilities::advisories::records::sweep::Sweep;
+use wardmesh_vulnerabilities::feeds::freshness::SYNCED;
+use wardmesh_vulnerabilities::feeds::is_unrelated;
+use wardmesh_vulnerabilities::{exposures, recalls};
 
 use super::bulk::Importer;
 use super::saved::SavedState;

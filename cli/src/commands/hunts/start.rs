@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use wardmesh_analysis::indicators::IndicatorList;
 use wardmesh_common::text::visible;
+use wardmesh_detection::indicators::IndicatorList;
 
 use crate::commands::prelude::*;
 use crate::input;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use wardmesh_common::text::visible;
-use wardmesh_domain::classify::ImportedPack;
 use wardmesh_domain::state::resources::packs::Pack;
+use wardmesh_inventory::classify::ImportedPack;
 
 use crate::commands::prelude::*;
 use crate::list;

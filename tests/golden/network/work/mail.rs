@@ -1,8 +1,8 @@
 //! Mail about a flaw agrees with the action for it.
 
-use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_common::id::TenantId;
 use wardmesh_connectors::sinks::exposures::{Current, differences};
+use wardmesh_vulnerabilities::exposures::Catalogue;
 
 use super::*;
 use crate::network::mailbox::{Mailbox, subject};

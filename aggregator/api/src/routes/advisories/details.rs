@@ -3,12 +3,11 @@
 use std::cmp::Reverse;
 
 use url::form_urlencoded::byte_serialize;
-use wardmesh_analysis::exposures::{Advised, Vector};
 use wardmesh_domain::state::vulnerabilities::advisories::AdvisedProduct;
 use wardmesh_domain::state::vulnerabilities::publications::{ProductDetails, Remediation};
+use wardmesh_vulnerabilities::exposures::{Advised, Vector};
 
-use crate::query::format::cvss;
-use crate::query::format::severity;
+use crate::query::format::{cvss, severity};
 use crate::routes::prelude::*;
 
 /// Publication data. Null for advisories imported before the cluster's upgrade to apply version 2.

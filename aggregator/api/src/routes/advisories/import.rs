@@ -1,11 +1,11 @@
 //! `POST /advisories/import`.
 
-use wardmesh_analysis::advisories::records::archive::{is_bulk, spool_in_memory};
-use wardmesh_analysis::advisories::{self, Csaf, CsafError};
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::size_of_record;
 use wardmesh_domain::state::vulnerabilities::advisories::Notice;
 use wardmesh_domain::state::vulnerabilities::publications::PUBLICATION_BYTES_MAX;
+use wardmesh_vulnerabilities::advisories::records::archive::{is_bulk, spool_in_memory};
+use wardmesh_vulnerabilities::advisories::{self, Csaf, CsafError};
 
 use crate::http::body::Upload;
 use crate::http::choices::RecordFilters;

@@ -1,17 +1,16 @@
 //! `/letters`: a manufacturer's letter about a flaw, which then acts as an advisory.
 
-use wardmesh_analysis::advisories::letter::{self, Letter, PREFIX};
-use wardmesh_analysis::advisories::range::Range;
-use wardmesh_analysis::advisories::{Csaf, Rating};
-use wardmesh_common::advisory;
+use wardmesh_domain::advisory;
 use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
 use wardmesh_domain::state::vulnerabilities::publications::Publication;
+use wardmesh_vulnerabilities::advisories::letter::{self, Letter, PREFIX};
+use wardmesh_vulnerabilities::advisories::range::Range;
+use wardmesh_vulnerabilities::advisories::{Csaf, Rating};
 
 use super::import::{Imported, publish};
 use crate::http::body::web_link;
 use crate::http::choices::Ratings;
-use crate::query::propose::label;
-use crate::query::propose::text;
+use crate::query::propose::{label, text};
 use crate::routes::exposures::read_model;
 use crate::routes::prelude::*;
 

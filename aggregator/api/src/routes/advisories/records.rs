@@ -1,16 +1,18 @@
 //! The import of CVE records, and the watch list that filters it.
 
 use axum::body::Bytes;
-use wardmesh_analysis::advisories::records::CveRecord;
-use wardmesh_analysis::advisories::records::archive::{Item, WalkError, Walker, spool_in_memory};
-use wardmesh_analysis::advisories::records::sweep::Sweep;
-use wardmesh_analysis::advisories::{self, Csaf};
-use wardmesh_analysis::exposures::{Filter, PRODUCT_LIST_KEY, WatchList, additions};
-use wardmesh_analysis::feeds::is_unrelated;
-use wardmesh_analysis::files::json;
 use wardmesh_domain::documents::FeedProduct;
 use wardmesh_domain::state::size_of_record;
 use wardmesh_domain::state::vulnerabilities::imports::{KEY_BYTES_MAX, Part, PartImport};
+use wardmesh_files::json;
+use wardmesh_vulnerabilities::advisories::records::CveRecord;
+use wardmesh_vulnerabilities::advisories::records::archive::{
+    Item, WalkError, Walker, spool_in_memory,
+};
+use wardmesh_vulnerabilities::advisories::records::sweep::Sweep;
+use wardmesh_vulnerabilities::advisories::{self, Csaf};
+use wardmesh_vulnerabilities::exposures::{Filter, PRODUCT_LIST_KEY, WatchList, additions};
+use wardmesh_vulnerabilities::feeds::is_unrelated;
 
 use super::import::{Imported, publish};
 use crate::http::body::Upload;

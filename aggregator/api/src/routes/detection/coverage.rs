@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use wardmesh_analysis::behaviours::coverage::{RECENT, Seen, Sight};
+use wardmesh_detection::behaviours::coverage::{RECENT, Seen, Sight};
 use wardmesh_store::rollups::{Grain, Query};
 
 use crate::access::principal::Principal;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
-use wardmesh_analysis::annotations;
 use wardmesh_domain::state::inventory::annotations::{AnnotationChange, Values};
 use wardmesh_domain::state::inventory::surroundings::Surroundings;
+use wardmesh_inventory::annotations;
 
 use super::find;
 use super::writable::Writable;

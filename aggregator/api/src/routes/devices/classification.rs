@@ -1,8 +1,8 @@
 //! `GET /devices/{id}/classification`: each classified attribute with its confidence and evidence.
 
-use wardmesh_domain::classify::{Answer, Basis, Classification};
-use wardmesh_domain::profiling::explain;
 use wardmesh_domain::state::inventory::verdicts::Verdicts;
+use wardmesh_inventory::classify::{Answer, Basis, Classification};
+use wardmesh_inventory::profiling::explain;
 
 use super::find;
 use crate::http::page::{LIMIT_MAX, Page};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::search::{Attribute, Breakdown};
+use wardmesh_query::device_search::{Attribute, Breakdown};
 use wardmesh_store::rollups::DAY;
 
 use crate::http::choices::DeviceAttributes;

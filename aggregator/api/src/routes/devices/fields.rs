@@ -1,8 +1,8 @@
 //! `/fields`: the definitions of custom fields.
 
-use wardmesh_analysis::annotations::{KINDS, field_name, value};
-use wardmesh_analysis::cmms::is_built_in;
 use wardmesh_domain::state::inventory::annotations::CustomField;
+use wardmesh_inventory::annotations::{KINDS, field_name, value};
+use wardmesh_inventory::cmms::is_built_in;
 
 use crate::routes::prelude::*;
 

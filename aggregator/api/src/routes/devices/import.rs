@@ -1,7 +1,7 @@
 //! `POST /devices/import`: replaces an equipment list, or previews doing so.
 
-use wardmesh_analysis::cmms::import::list_name;
-use wardmesh_analysis::cmms::mapping::Meanings;
+use wardmesh_inventory::cmms::import::list_name;
+use wardmesh_inventory::cmms::mapping::Meanings;
 
 use crate::http::body::Table;
 use crate::http::table::TableParameters;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use ipnet::IpNet;
 use serde_json::Value;
-use wardmesh_analysis::annotations::tag;
 use wardmesh_domain::state::inventory::annotations::{LabelRule, Values};
+use wardmesh_inventory::annotations::tag;
 
 use super::annotations::values;
 use crate::query::propose::label;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::cmms::units::Units;
-use wardmesh_analysis::risk::Risk;
-use wardmesh_analysis::search::{Attribute, Order, Position};
 use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_inventory::cmms::units::Units;
+use wardmesh_query::device_search::{Attribute, Order, Position};
+use wardmesh_vulnerabilities::risk::Risk;
 
 use super::view::DeviceDetail;
 use crate::http::choices::{DeviceAttributes, Expansions};

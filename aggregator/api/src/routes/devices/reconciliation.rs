@@ -1,10 +1,10 @@
 //! `GET /devices/reconciliation`: compares observed devices with the CMMS inventory, in both directions.
 
-use wardmesh_analysis::cmms::differences::{Difference, differences};
-use wardmesh_analysis::summary::display_name;
 use wardmesh_domain::state::inventory::cmms::Item;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_inventory::cmms::differences::{Difference, differences};
+use wardmesh_inventory::summary::display_name;
 
 use super::LOOKS_MAX;
 use crate::http::choices::Discrepancies;

@@ -3,17 +3,16 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::cmms::units::Units;
-use wardmesh_analysis::exposures::Equipment;
-use wardmesh_analysis::risk::Risk;
-use wardmesh_analysis::search::vlans;
-use wardmesh_analysis::summary::{display_name, unit_id};
 use wardmesh_common::net::is_link_local;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::{Evidence, Field};
 use wardmesh_domain::state::inventory::networks::Network;
-
 use wardmesh_domain::state::inventory::surroundings::Surroundings;
+use wardmesh_inventory::cmms::units::Units;
+use wardmesh_inventory::summary::{display_name, unit_id};
+use wardmesh_query::device_search::vlans;
+use wardmesh_vulnerabilities::exposures::Equipment;
+use wardmesh_vulnerabilities::risk::Risk;
 
 use super::annotations::SurroundingsView;
 use crate::query::device_row::{AddressSharing, InEffect, RiskView};

@@ -1,6 +1,6 @@
 //! The subject of a label or a note: a seen device or a listed unit.
 
-use wardmesh_analysis::exposures::Unseen;
+use wardmesh_inventory::cmms::unseen::Unseen;
 
 use crate::query::ErrorKind;
 use crate::query::requester::Requester;

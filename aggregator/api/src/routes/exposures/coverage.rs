@@ -1,6 +1,6 @@
 //! Works out the coverage of an answer about exposures.
 
-use wardmesh_analysis::exposures::{Assessed, Coverage, Question, Selection, Survey};
+use wardmesh_vulnerabilities::exposures::{Assessed, Coverage, Question, Selection, Survey};
 
 use crate::access::principal::Principal;
 use crate::http::coverage::CoverageView;

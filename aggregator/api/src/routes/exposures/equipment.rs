@@ -1,8 +1,8 @@
 //! Names the device or CMMS entry of an exposure or recall, so that an engineer can find it.
 
-use wardmesh_analysis::exposures::{Equipment, Survey};
-use wardmesh_analysis::summary::DeviceSummary;
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_inventory::summary::DeviceSummary;
+use wardmesh_vulnerabilities::exposures::{Equipment, Survey};
 
 use crate::access::principal::Principal;
 use crate::routes::prelude::*;

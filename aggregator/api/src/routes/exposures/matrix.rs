@@ -3,14 +3,14 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::exposures::Urgency;
-use wardmesh_analysis::exposures::{Counts, Lead, Selection, Standing, Survey, Tally};
 use wardmesh_domain::documents::Deadlines;
+use wardmesh_vulnerabilities::exposures::{
+    Counts, Lead, Selection, Standing, Survey, Tally, Urgency,
+};
 
 use super::view::GroupView;
 use crate::http::choices::Groupings;
-use crate::query::format::cvss;
-use crate::query::format::severity;
+use crate::query::format::{cvss, severity};
 use crate::routes::prelude::*;
 
 operations! {

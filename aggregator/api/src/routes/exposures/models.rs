@@ -1,10 +1,9 @@
 //! `/dispositions`: one decision for every unit of a model, including units that appear later unless it records a fix.
 
-use wardmesh_analysis::advisories::range::Range;
-use wardmesh_analysis::exposures::SOFTWARE_PREFIX;
-use wardmesh_analysis::exposures::Survey;
 use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Target};
 use wardmesh_domain::state::vulnerabilities::sboms::Model;
+use wardmesh_vulnerabilities::advisories::range::Range;
+use wardmesh_vulnerabilities::exposures::{SOFTWARE_PREFIX, Survey};
 
 use super::treat::{check_until, find_advisory, read_remedy, read_time};
 use super::view::TreatmentView;

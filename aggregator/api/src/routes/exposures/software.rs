@@ -1,10 +1,9 @@
 //! `GET /devices/{id}/software`: a device's software, and how far each could be checked.
 
-use wardmesh_analysis::exposures::Kind;
-use wardmesh_analysis::exposures::{Gap, Matcher, Software};
-use wardmesh_analysis::feeds::freshness::iso_date;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::source::Source;
+use wardmesh_inventory::local_time::iso_date;
+use wardmesh_vulnerabilities::exposures::{Gap, Kind, Matcher, Software};
 
 use super::coverage;
 use crate::routes::prelude::*;

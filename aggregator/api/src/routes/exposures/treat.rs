@@ -1,9 +1,11 @@
 //! `PATCH /exposures/{id}`: the disposition of one exposure.
 
-use wardmesh_analysis::exposures::SOFTWARE_PREFIX;
-use wardmesh_analysis::exposures::{Advised, Catalogue, Equipment, Matcher, Unseen};
 use wardmesh_domain::state::vulnerabilities::device_dispositions::{Remedy, Treat};
 use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Target};
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_vulnerabilities::exposures::{
+    Advised, Catalogue, Equipment, Matcher, SOFTWARE_PREFIX,
+};
 
 use super::view::ExposureView;
 use crate::http::choices::{Dispositions, not_among};

@@ -2,11 +2,12 @@
 
 use std::cmp::Reverse;
 
-use wardmesh_analysis::exposures::SOFTWARE_PREFIX;
-use wardmesh_analysis::exposures::{Assessed, Match, Priority, Rated, Selection, Term, Urgency};
 use wardmesh_domain::documents::Deadlines;
 use wardmesh_domain::state::vulnerabilities::device_dispositions::Treatment;
 use wardmesh_domain::state::vulnerabilities::dispositions::Target;
+use wardmesh_vulnerabilities::exposures::{
+    Assessed, Match, Priority, Rated, SOFTWARE_PREFIX, Selection, Term, Urgency,
+};
 
 use super::super::advisories::AdvisedView;
 use super::EquipmentView;

@@ -1,15 +1,15 @@
 //! The KEV and EPSS part of `POST /advisories/import`.
 
 use axum::body::Bytes;
-use wardmesh_analysis::feeds::freshness::{is_older, undated_version};
-use wardmesh_analysis::feeds::{read, required_actions};
-use wardmesh_common::advisory::{Document, KnownExploited, Scored, cve};
+use wardmesh_domain::advisory::{Document, KnownExploited, Scored, cve};
 use wardmesh_domain::documents::RequiredActions;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::resources::documents::Change;
 use wardmesh_domain::state::vulnerabilities::epss::Scores;
 use wardmesh_domain::state::vulnerabilities::feeds::{Feed, Progress};
 use wardmesh_domain::state::vulnerabilities::kev::Exploited;
+use wardmesh_vulnerabilities::feeds::freshness::{is_older, undated_version};
+use wardmesh_vulnerabilities::feeds::{read, required_actions};
 
 use crate::routes::prelude::*;
 

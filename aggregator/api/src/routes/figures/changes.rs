@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wardmesh_analysis::summary::DeviceSummary;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::risk_history::day;
+use wardmesh_inventory::summary::DeviceSummary;
 
 use crate::http::page::Meta;
 use crate::query::device_row::RiskView;

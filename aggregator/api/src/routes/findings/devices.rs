@@ -1,6 +1,6 @@
 //! `GET /findings/{id}/devices`: every device of a finding.
 
-use wardmesh_analysis::findings::Host;
+use wardmesh_detection::findings::Host;
 use wardmesh_domain::state::detection::finding_devices::Role;
 
 use super::read_id;

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use wardmesh_analysis::findings::began;
+use wardmesh_detection::findings::began;
 use wardmesh_domain::correlate::CAMPAIGN;
 use wardmesh_domain::state::detection::findings::Finding;
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wardmesh_analysis::findings::{Advice, Host, Step, began};
+use wardmesh_detection::findings::{Advice, Host, Step, began};
 use wardmesh_domain::correlate::catalogue;
 use wardmesh_domain::state::detection::expectations::is_expectable;
 use wardmesh_domain::state::detection::findings::Finding;

@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use wardmesh_analysis::flows::Total;
 use wardmesh_common::net::Transport;
+use wardmesh_inventory::flows::Total;
 
 use crate::access::principal::Principal;
 use crate::query::connections::{Connection, Search};

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::flows::dependents::Dependents;
-use wardmesh_analysis::flows::matrix::{Axis, Matrix};
-use wardmesh_analysis::flows::services::{Services, is_smb_administration};
+use wardmesh_inventory::flows::dependents::Dependents;
+use wardmesh_inventory::flows::matrix::{Axis, Matrix};
+use wardmesh_inventory::flows::services::{Services, is_smb_administration};
 use wardmesh_store::rollups::{Counts, Query, Row};
 
 use super::span;

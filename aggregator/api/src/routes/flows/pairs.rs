@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use wardmesh_analysis::flows::matrix::Axis;
-use wardmesh_analysis::flows::services::Services;
-use wardmesh_analysis::flows::{Host, TOTALS_MAX};
+use wardmesh_inventory::flows::matrix::Axis;
+use wardmesh_inventory::flows::services::Services;
+use wardmesh_inventory::flows::{Host, TOTALS_MAX};
 use wardmesh_store::rollups::{Counts, End};
 
 use super::groups::TotalsView;

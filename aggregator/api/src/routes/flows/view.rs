@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use wardmesh_analysis::flows::Total;
-use wardmesh_analysis::summary::DeviceSummary;
+use wardmesh_inventory::flows::Total;
+use wardmesh_inventory::summary::DeviceSummary;
 use wardmesh_store::rollups::End;
 
 use crate::access::principal::Principal;

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use axum::http::{HeaderName, header};
 use sha2::{Digest, Sha256};
-use wardmesh_analysis::exposures::Checked;
-use wardmesh_analysis::risk::level;
-use wardmesh_analysis::rulesets::lists::{List, ListFormat, Listed};
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_segmentation::rulesets::lists::{List, ListFormat, Listed};
+use wardmesh_vulnerabilities::exposures::Checked;
+use wardmesh_vulnerabilities::risk::level;
 
 use super::{find, members, notice};
 use crate::access::principal::Principal;

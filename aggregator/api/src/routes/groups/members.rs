@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use wardmesh_analysis::lists::former_field;
-use wardmesh_analysis::search::Order;
-use wardmesh_analysis::segmentation::groups::{Candidate, changes};
-use wardmesh_analysis::segmentation::networks::is_network_policy;
-use wardmesh_analysis::segmentation::site::Site;
 use wardmesh_domain::state::detection::views::Listing;
 use wardmesh_domain::state::resources::segmentation::{
     GroupSettings, GroupUpdate, MEMBERS_MAX, Member,
 };
+use wardmesh_query::device_search::Order;
+use wardmesh_query::lists::language::former_field;
+use wardmesh_segmentation::groups::{Candidate, changes};
+use wardmesh_segmentation::networks::is_network_policy;
+use wardmesh_segmentation::site::Site;
 
 use crate::access::principal::Principal;
 use crate::query::device_filter;

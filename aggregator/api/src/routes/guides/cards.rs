@@ -1,6 +1,6 @@
 //! The list of guides, and their cards for staff.
 
-use wardmesh_analysis::guides::{self, cards};
+use wardmesh_detection::guides::{self, cards};
 
 use crate::http::choices::{Audiences, Rules};
 use crate::http::page::Paging;

@@ -1,7 +1,7 @@
 //! A hunt as the API shows it.
 
-use wardmesh_analysis::findings::Host;
-use wardmesh_analysis::indicators::Remarks;
+use wardmesh_detection::findings::Host;
+use wardmesh_detection::indicators::Remarks;
 use wardmesh_domain::state::detection::hunts::{Search, indicator_of};
 use wardmesh_domain::state::detection::indicator_hits::IndicatorHit;
 use wardmesh_domain::state::detection::v1::hunts::INDICATORS_MAX;

@@ -1,11 +1,10 @@
 //! `/models/products` and `/models/links`: the sources' products that a model is, or may be.
 
-use wardmesh_analysis::exposures::{Decision, Relation, read_links, read_product};
 use wardmesh_domain::documents::ProductLink;
+use wardmesh_vulnerabilities::exposures::{Decision, Relation, read_links, read_product};
 
 use super::{ModelParameters, named};
 use crate::http::body::Table;
-
 use crate::query::products::ModelProducts;
 use crate::query::propose::label;
 use crate::routes::exposures::read_model;

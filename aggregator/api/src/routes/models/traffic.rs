@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::search::Attribute;
-use wardmesh_analysis::segmentation::firmware::{Comparison, outcome};
-use wardmesh_analysis::segmentation::ruleset::Ruleset;
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_query::device_search::Attribute;
+use wardmesh_segmentation::firmware::{Comparison, outcome};
+use wardmesh_segmentation::ruleset::Ruleset;
 use wardmesh_store::rollups::{DAY, Query};
 
 use super::ModelParameters;

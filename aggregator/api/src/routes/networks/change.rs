@@ -1,7 +1,7 @@
 //! The steps that all changes of networks share.
 
-use wardmesh_analysis::networks::list::Draft;
 use wardmesh_domain::state::inventory::networks::NetworkChange;
+use wardmesh_inventory::networks::list::Draft;
 
 use crate::routes::prelude::*;
 

@@ -2,9 +2,9 @@
 
 use std::num::NonZeroUsize;
 
-use wardmesh_analysis::networks::addresses::{Addresses, Entry, PER_MAC_DEFAULT};
-use wardmesh_analysis::networks::list;
 use wardmesh_domain::state::inventory::bindings::{AddressTable, ENTRIES_PER_COMMAND_MAX};
+use wardmesh_inventory::networks::addresses::{Addresses, Entry, PER_MAC_DEFAULT};
+use wardmesh_inventory::networks::list;
 
 use super::change::{Sites, difference};
 use crate::http::body::Table;

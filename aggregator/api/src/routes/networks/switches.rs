@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wardmesh_analysis::networks::ports::Ports;
 use wardmesh_domain::state::inventory::attachments::{PORTS_PER_COMMAND_MAX, PortTable};
 use wardmesh_domain::state::inventory::switches::{Poll, SwitchLocation};
+use wardmesh_inventory::networks::ports::Ports;
 
 use super::change::Sites;
 use super::import::SkippedEntry;

@@ -1,7 +1,7 @@
 //! `/networks/uses`: the addresses that several devices share.
 
 use wardmesh_domain::documents::AddressUse;
-use wardmesh_domain::uses::Use;
+use wardmesh_inventory::uses::Use;
 
 use super::change::Sites;
 use crate::http::choices::{AddressUses, not_among};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::segmentation::answers::changes_rules;
+use wardmesh_segmentation::answers::changes_rules;
 
 use super::changed;
 use super::view::PolicyView;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wardmesh_analysis::segmentation::blocked::{Group, groups};
-use wardmesh_analysis::segmentation::site::Site;
-use wardmesh_analysis::segmentation::traffic::History;
+use wardmesh_segmentation::blocked::{Group, groups};
+use wardmesh_segmentation::site::Site;
+use wardmesh_segmentation::traffic::History;
 
 use super::save;
 use super::view::PolicyView;

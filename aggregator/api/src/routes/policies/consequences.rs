@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use wardmesh_analysis::segmentation::traffic::History;
+use wardmesh_segmentation::traffic::History;
 
 use crate::query::segmentation::block_refusal;
 use crate::routes::prelude::*;

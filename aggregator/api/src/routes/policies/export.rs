@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use axum::http::header;
-use wardmesh_analysis::rulesets::{Format, Options};
-use wardmesh_analysis::segmentation::probes::probes;
+use wardmesh_segmentation::probes::probes;
+use wardmesh_segmentation::rulesets::{Format, Options};
 
 use crate::http::openapi::IntoParams;
 use crate::query::rule_exports::Request;

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_analysis::segmentation::diff::warn_of_changes;
-use wardmesh_analysis::segmentation::learn::keep_decisions;
-use wardmesh_analysis::segmentation::level::Level;
-use wardmesh_analysis::segmentation::networks;
-use wardmesh_analysis::segmentation::patch::Restriction;
-use wardmesh_analysis::segmentation::selection::Selection;
-use wardmesh_analysis::segmentation::site::Site;
-use wardmesh_analysis::segmentation::traffic::History;
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::resources::segmentation::{Definition, Ports, Prefix};
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_segmentation::diff::warn_of_changes;
+use wardmesh_segmentation::learn::keep_decisions;
+use wardmesh_segmentation::level::Level;
+use wardmesh_segmentation::networks;
+use wardmesh_segmentation::patch::Restriction;
+use wardmesh_segmentation::selection::Selection;
+use wardmesh_segmentation::site::Site;
+use wardmesh_segmentation::traffic::History;
 
 use super::save;
 use super::set::check_selector;
@@ -137,7 +137,7 @@ async fn learn(
         if histories.iter().all(|one| one.subjects.is_empty()) {
             return Err(none.to_owned());
         }
-        wardmesh_analysis::segmentation::learn::learn(selector, histories)
+        wardmesh_segmentation::learn::learn(selector, histories)
     };
     let mut draft = api.study(&asked, extent, select, work).await?;
     level.apply(&mut draft.definition);

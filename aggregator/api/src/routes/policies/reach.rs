@@ -1,8 +1,8 @@
 //! A policy's reach table, and its summary as groups of hosts, in JSON.
 
-use wardmesh_analysis::segmentation::picture::Group;
-use wardmesh_analysis::segmentation::reach::{Cell, Reach, Row, Subject};
-use wardmesh_analysis::segmentation::site::Site;
+use wardmesh_segmentation::picture::Group;
+use wardmesh_segmentation::reach::{Cell, Reach, Row, Subject};
+use wardmesh_segmentation::site::Site;
 
 use crate::routes::prelude::*;
 

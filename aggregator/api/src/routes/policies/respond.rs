@@ -1,17 +1,19 @@
 //! Drafts that respond to a finding: a block of its offenders, or a revision that allows its traffic.
 
+use std::net::IpAddr;
+use std::time::Duration;
+
+use wardmesh_common::id::SiteId;
+use wardmesh_common::time::span;
+use wardmesh_domain::state::detection::findings::Finding;
+use wardmesh_segmentation::allow;
+use wardmesh_segmentation::block::Block;
+
 use super::save;
 use super::view::PolicyView;
 use crate::query::policy_changes::Traffic;
 use crate::query::segmentation::{block_refusal, refusal};
 use crate::routes::prelude::*;
-use std::net::IpAddr;
-use std::time::Duration;
-use wardmesh_analysis::segmentation::allow;
-use wardmesh_analysis::segmentation::block::Block;
-use wardmesh_common::id::SiteId;
-use wardmesh_common::time::span;
-use wardmesh_domain::state::detection::findings::Finding;
 
 const BLOCK_DEFAULT: Duration = Duration::from_hours(24);
 

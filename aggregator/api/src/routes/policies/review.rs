@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wardmesh_analysis::rulesets::Format;
-use wardmesh_analysis::segmentation::block::offenders_at;
-use wardmesh_analysis::segmentation::picture::{self, Access};
-use wardmesh_analysis::segmentation::review::hosts_before_and_after;
-use wardmesh_analysis::segmentation::simulate::{Simulated, simulate};
-use wardmesh_analysis::segmentation::traffic::{History, RECOMMENDED_DAYS};
+use wardmesh_segmentation::block::offenders_at;
+use wardmesh_segmentation::picture::{self, Access};
+use wardmesh_segmentation::review::hosts_before_and_after;
+use wardmesh_segmentation::rulesets::Format;
+use wardmesh_segmentation::simulate::{Simulated, simulate};
+use wardmesh_segmentation::traffic::{History, RECOMMENDED_DAYS};
 
 use super::reach::{ReachGroup, ReachTable};
 use crate::routes::prelude::*;

@@ -1,7 +1,7 @@
 //! The history of a policy: its revisions, their differences and rollback.
 
-use wardmesh_analysis::segmentation::diff::diff;
 use wardmesh_domain::state::resources::segmentation::Draft;
+use wardmesh_segmentation::diff::diff;
 
 use super::save;
 use super::view::PolicyView;

@@ -1,11 +1,10 @@
 //! Saves a policy from a MUD file or a policy file.
 
 use serde_json::Value;
-use wardmesh_analysis::files;
-use wardmesh_analysis::segmentation::{mud, networks};
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::segmentation::{Definition, Draft};
 use wardmesh_domain::state::resources::v1::policies::NAME_LENGTH_MAX;
+use wardmesh_segmentation::{mud, networks};
 
 use super::save;
 use super::view::PolicyView;
@@ -49,7 +48,8 @@ fn read_file(text: &str) -> Result<Definition, String> {
         return Err("the policy file is empty".to_owned());
     }
     if text.trim_start().starts_with('{') {
-        let value: Value = files::json(text.as_bytes()).map_err(|cause| cause.to_string())?;
+        let value: Value =
+            wardmesh_files::json(text.as_bytes()).map_err(|cause| cause.to_string())?;
         return Definition::deserialize(value.get("definition").unwrap_or(&value))
             .map_err(|cause| format!("{:.400}", cause.to_string()));
     }

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wardmesh_analysis::rulesets::Format;
-use wardmesh_analysis::segmentation::review::Comparison;
-use wardmesh_analysis::segmentation::simulate::Simulated;
-use wardmesh_analysis::segmentation::site::Site;
-use wardmesh_analysis::segmentation::traffic::Conversation;
-use wardmesh_analysis::summary::DeviceSummary;
 use wardmesh_domain::state::resources::segmentation::{Entry, Peer, Prefix, Revision};
+use wardmesh_inventory::summary::DeviceSummary;
+use wardmesh_segmentation::review::Comparison;
+use wardmesh_segmentation::rulesets::Format;
+use wardmesh_segmentation::simulate::Simulated;
+use wardmesh_segmentation::site::Site;
+use wardmesh_segmentation::traffic::Conversation;
 
 use super::review::ReviewView;
 use crate::query::data_gaps::PeriodWithoutData;

@@ -2,9 +2,9 @@
 
 use std::net::IpAddr;
 
-use wardmesh_analysis::segmentation::site::Site;
-use wardmesh_analysis::segmentation::verdict::{Connection, Decision};
 use wardmesh_domain::state::resources::segmentation::{Protocol, Revision};
+use wardmesh_segmentation::site::Site;
+use wardmesh_segmentation::verdict::{Connection, Decision};
 
 use super::export::required;
 use crate::routes::prelude::*;

@@ -2,20 +2,20 @@
 
 use std::collections::BTreeSet;
 
-use crate::query::approvals::Approver;
-use crate::query::consent::has_short_history;
-use wardmesh_analysis::rulesets::review_due;
-use wardmesh_analysis::segmentation::level::Level;
-use wardmesh_analysis::segmentation::networks::Bound;
-use wardmesh_analysis::segmentation::stamp;
-use wardmesh_analysis::segmentation::warnings::{Sentence, Warning};
-use wardmesh_common::mud::Allowed;
 use wardmesh_domain::documents::RuleCoverage;
+use wardmesh_domain::mud::Allowed;
 use wardmesh_domain::state::resources::segmentation::{
     Approval, Definition, Draft, Family, Peer, Revision, Rollout, Verdict,
 };
+use wardmesh_segmentation::level::Level;
+use wardmesh_segmentation::networks::Bound;
+use wardmesh_segmentation::rulesets::review_due;
+use wardmesh_segmentation::stamp;
+use wardmesh_segmentation::warnings::{Sentence, Warning};
 
 use crate::http::choices::NeedAnswerWords;
+use crate::query::approvals::Approver;
+use crate::query::consent::has_short_history;
 use crate::routes::prelude::*;
 
 /// The longest port range that `allowed` lists port by port.

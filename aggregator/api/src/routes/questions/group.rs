@@ -1,6 +1,6 @@
 //! The details of a question about look-alikes.
 
-use wardmesh_analysis::questions::look_alikes::Group;
+use wardmesh_query::questions::look_alikes::Group;
 
 use crate::routes::look_alikes::given;
 use crate::routes::prelude::*;

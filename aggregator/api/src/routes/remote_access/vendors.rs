@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use ipnet::IpNet;
-use wardmesh_analysis::remote_access::window::Window;
+use wardmesh_detection::remote_access::window::Window;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::resources::remote_access::{Vendor, VendorApproval, VendorKey};
 

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::risk::LEVELS;
-use wardmesh_analysis::risk::tally;
-use wardmesh_analysis::search::Filter;
 use wardmesh_domain::state::resources::risk_history::{DAYS_MAX, RiskHistory, RiskTally, day};
+use wardmesh_query::device_search::Filter;
+use wardmesh_vulnerabilities::risk::{LEVELS, tally};
 
 use crate::routes::prelude::*;
 

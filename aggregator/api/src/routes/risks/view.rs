@@ -1,15 +1,14 @@
 //! Risk scores, ranked devices and actions as the API shows them.
 
-use wardmesh_analysis::cmms::service::Absence;
-use wardmesh_analysis::exposures::Catalogue;
-use wardmesh_analysis::exposures::Urgency;
-use wardmesh_analysis::risk::{Kind, Remedy, Risk};
-use wardmesh_analysis::search::Action;
-use wardmesh_analysis::summary::DeviceSummary;
 use wardmesh_domain::documents::Deadlines;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::unseen::is_stand_in;
+use wardmesh_inventory::cmms::service::Absence;
+use wardmesh_inventory::summary::DeviceSummary;
+use wardmesh_query::device_search::Action;
+use wardmesh_vulnerabilities::exposures::{Catalogue, Urgency};
+use wardmesh_vulnerabilities::risk::{Kind, Remedy, Risk};
 
 use crate::query::device_row::{InEffect, RiskView};
 use crate::routes::prelude::*;

@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use wardmesh_analysis::utilisation::{BEDSIDE, Calendar, DAYS, Load, Signal, current};
+use wardmesh_inventory::utilisation::{BEDSIDE, Calendar, DAYS, Load, Signal, current};
 use wardmesh_store::rollups::HourOfUse;
 
 use super::{CalendarParameters, calendar};
-use crate::query::utilisation::Unit;
-use crate::query::utilisation::{NamedUnit, QuietWindow, windows};
+use crate::query::utilisation::{NamedUnit, QuietWindow, Unit, windows};
 use crate::routes::prelude::*;
 
 const ONLINE: Duration = Duration::from_mins(15);
@@ -159,7 +158,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
             day,
             minutes: slots
                 .iter()
-                .map(|slot: &wardmesh_analysis::utilisation::Slot| {
+                .map(|slot: &wardmesh_inventory::utilisation::Slot| {
                     (slot.known > 0).then(|| slot.minutes.div_ceil(slot.known))
                 })
                 .collect(),

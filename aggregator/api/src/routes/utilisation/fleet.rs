@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_analysis::utilisation::OBSERVED_MINUTES_MIN;
-use wardmesh_analysis::utilisation::{BEDSIDE, Fleet, Signal, Verdict};
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_inventory::utilisation::{BEDSIDE, Fleet, OBSERVED_MINUTES_MIN, Signal, Verdict};
 
 use super::{CalendarParameters, calendar};
 use crate::http::choices::FleetAxes;
@@ -13,8 +12,7 @@ use crate::http::page::Meta;
 use crate::http::reuse::reused;
 use crate::http::traffic::ranked;
 use crate::query::long_reads::visible_devices;
-use crate::query::utilisation::NamedUnit;
-use crate::query::utilisation::Unit;
+use crate::query::utilisation::{NamedUnit, Unit};
 use crate::routes::prelude::*;
 
 const NAMED_MAX: usize = 1_000;

@@ -2,16 +2,14 @@
 
 use std::time::Duration;
 
-use wardmesh_analysis::exposures::Unseen;
 use wardmesh_domain::state::detection::findings::NOTE_LENGTH_MAX;
 use wardmesh_domain::state::detection::work::{Edit, Origin};
+use wardmesh_inventory::cmms::unseen::Unseen;
 
 use super::{WorkView, find, number};
-use crate::http::body::web_link;
-use crate::http::body::{Change, given};
+use crate::http::body::{Change, given, web_link};
 use crate::query::format::deadline;
-use crate::query::propose::label;
-use crate::query::propose::text;
+use crate::query::propose::{label, text};
 use crate::query::work::{CreatedWork, WorkRequest, selection};
 use crate::routes::prelude::*;
 

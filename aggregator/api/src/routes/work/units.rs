@@ -1,10 +1,10 @@
 //! `GET /work-items/{id}/units`: each unit with its place and its idle times.
 
-use wardmesh_analysis::exposures::Unseen;
-use wardmesh_analysis::summary::display_name;
-use wardmesh_analysis::utilisation::{Calendar, DAYS, Load, quietest};
 use wardmesh_domain::state::detection::work::{Progress, Unit};
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_inventory::summary::display_name;
+use wardmesh_inventory::utilisation::{Calendar, DAYS, Load, quietest};
 
 use super::{given, number};
 use crate::http::choices::UnitStates;

@@ -4,8 +4,9 @@ mod count;
 mod firmware;
 mod spares;
 
-use wardmesh_analysis::cmms::join;
 use wardmesh_domain::state::testkit::{Dice, from_ip};
+use wardmesh_inventory::cmms::join;
+use wardmesh_inventory::testkit::fleet_at;
 
 use super::*;
 use crate::Api;
@@ -25,7 +26,7 @@ fn mac(number: u64) -> String {
 impl Ward {
     fn empty() -> Self {
         let (client, node) =
-            Client::of(Fake { state: Fleet::at(&["north", "south"]).state.into(), ..fake() });
+            Client::of(Fake { state: fleet_at(&["north", "south"]).state.into(), ..fake() });
         Self(client, node)
     }
 

@@ -1,7 +1,7 @@
 //! Open Cybersecurity Schema Framework 1.8.0, without profiles. Facts that have no attribute are under `unmapped`.
 
 use serde_json::{Value, json};
-use wardmesh_analysis::findings::Host;
+use wardmesh_detection::findings::Host;
 use wardmesh_domain::state::detection::changes::Transition;
 use wardmesh_domain::state::detection::findings::{Severity, Status};
 

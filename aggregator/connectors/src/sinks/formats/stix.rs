@@ -6,8 +6,8 @@ use std::net::IpAddr;
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use serde_json::{Value, json};
 use uuid::{Builder, Variant, Version};
-use wardmesh_analysis::findings::{FindingFacts, Host};
 use wardmesh_common::indicator::Indicator;
+use wardmesh_detection::findings::{FindingFacts, Host};
 use wardmesh_domain::correlate::{CAMPAIGN, INDICATOR_SEEN};
 use wardmesh_domain::state::detection::findings::Finding;
 

@@ -11,6 +11,7 @@ use wardmesh_domain::state::detection::work::{
 use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::resources::documents::{Batch, Change};
 use wardmesh_domain::state::testkit::at;
+use wardmesh_inventory::testkit::fleet_at;
 
 use super::*;
 use crate::sinks::Environment;
@@ -18,7 +19,7 @@ use crate::sinks::transport::{Fault, Sender};
 
 /// One team, with members at each site, at both, and a disabled one.
 fn staffed() -> Fleet {
-    let mut fleet = Fleet::at(&["north", "south"]);
+    let mut fleet = fleet_at(&["north", "south"]);
     let changes = ["all", "left", "north", "south"].map(|name| {
         let mut person = Person::default();
         (person.address, person.teams) = (format!("{name}@example.org"), vec!["Biomed".to_owned()]);

@@ -1,6 +1,5 @@
 //! The changes that enter the feed, and its filters.
 
-use wardmesh_analysis::exposures::Catalogue;
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_domain::state::command::{Action, UpdateFinding};
 use wardmesh_domain::state::detection::changes::{Changed, Transition};
@@ -8,6 +7,8 @@ use wardmesh_domain::state::detection::findings::Status;
 use wardmesh_domain::state::detection::suppressions::{Scope, Suppress};
 use wardmesh_domain::state::testkit::{from_ip, says};
 use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
+use wardmesh_inventory::testkit::fleet_at;
+use wardmesh_vulnerabilities::exposures::Catalogue;
 
 use super::*;
 use crate::sinks::exposures::differences;
@@ -30,7 +31,7 @@ fn acknowledge(fleet: &mut Fleet) {
 
 #[test]
 fn a_message_links_to_its_finding_in_the_console() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     raise(&mut fleet, "a", Severity::Low);
     let message = drain(&mut reader(Topic::Findings), &fleet).remove(0);
     assert_eq!(message.link, format!("/console/findings/{}", message.id));
@@ -38,7 +39,7 @@ fn a_message_links_to_its_finding_in_the_console() {
 
 #[test]
 fn each_transition_is_one_change_and_survives_a_restart() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     for severity in [Severity::Low, Severity::Low, Severity::High] {
         raise(&mut fleet, "a", severity);
     }
@@ -58,7 +59,7 @@ fn each_transition_is_one_change_and_survives_a_restart() {
 
 #[test]
 fn a_scan_is_announced_again_when_it_reaches_medical_devices() {
-    let (mut fleet, mut reader) = (Fleet::at(&["north"]), reader(Topic::Findings));
+    let (mut fleet, mut reader) = (fleet_at(&["north"]), reader(Topic::Findings));
     let mut feed = fleet.feed(1);
     let host = |number: u8, said: &[&str]| {
         from_ip(says(&format!("00:1b:21:00:00:{number:02x}"), 1, said), [10, 0, 0, number])
@@ -86,7 +87,7 @@ fn a_scan_is_announced_again_when_it_reaches_medical_devices() {
 
 #[test]
 fn a_site_hears_of_a_finding_when_it_arrives_there_and_not_of_further_sites() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     raise(&mut fleet, "a", Severity::High);
     let mut change = fleet
         .state
@@ -112,7 +113,7 @@ fn a_site_hears_of_a_finding_when_it_arrives_there_and_not_of_further_sites() {
 
 #[test]
 fn a_suppressed_finding_is_announced_once_when_the_suppression_ends() {
-    let (mut fleet, mut reader) = (Fleet::at(&["north"]), reader(Topic::Findings));
+    let (mut fleet, mut reader) = (fleet_at(&["north"]), reader(Topic::Findings));
     let scope = Scope { rule: None, site: Some(site("north")), device: None, subject: None };
     fleet.decide(Intent::Suppress(Suppress { scope, until: fleet.now.shifted(4_000_000_000) }));
     raise(&mut fleet, "a", Severity::High);
@@ -125,7 +126,7 @@ fn a_suppressed_finding_is_announced_once_when_the_suppression_ends() {
 
 #[test]
 fn an_exposure_is_announced_once_and_again_when_it_is_exploited() {
-    let (mut fleet, mut reader) = (Fleet::at(&["north"]), reader(Topic::Exposures));
+    let (mut fleet, mut reader) = (fleet_at(&["north"]), reader(Topic::Exposures));
     let mut announce = |fleet: &mut Fleet| {
         let catalogue = Catalogue::of(&fleet.state.published(), &tenant());
         let deltas = differences(|| &fleet.state, &catalogue, &tenant(), &Default::default());

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use wardmesh_domain::state::testkit::at;
+use wardmesh_inventory::testkit::fleet_at;
 
 use super::*;
 use crate::sinks::formats::syslog::{RECORD_BYTES_MAX, record};
@@ -89,7 +90,7 @@ fn a_long_port_list_is_counted() {
 
 #[test]
 fn an_escalation_ends_the_alert_with_the_former_labels() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     for severity in [Severity::Low, Severity::High] {
         raise(&mut fleet, "a", severity);
     }

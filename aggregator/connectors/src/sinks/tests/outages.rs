@@ -8,6 +8,7 @@ use wardmesh_domain::state::command::{Action, Command, UpdateFinding, newest_ver
 use wardmesh_domain::state::detection::findings::Status;
 use wardmesh_domain::state::detection::sinks::Sink;
 use wardmesh_domain::state::testkit::{Feed, at, sensor, sighting};
+use wardmesh_inventory::testkit::fleet_of_version;
 
 use super::*;
 use crate::sinks::message::Kind;
@@ -21,7 +22,7 @@ struct Site {
 
 impl Site {
     fn new(version: u16, sensors: u8) -> Self {
-        let mut fleet = Fleet::of_version(version, &vec!["north"; sensors.into()]);
+        let mut fleet = fleet_of_version(version, &vec!["north"; sensors.into()]);
         fleet.decide(Intent::AddSink(sink(SinkType::Webhook, Format::Json, Topic::Findings)));
         let worker = Worker::new(Sink::all(&fleet.state).next().unwrap(), String::new());
         let feeds = (1..=sensors).map(|number| fleet.feed(number)).collect();

@@ -13,6 +13,7 @@ use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::resources::documents;
 use wardmesh_domain::state::testkit::Dice;
+use wardmesh_inventory::testkit::{fleet_at, fleet_of_version};
 
 use super::*;
 use crate::sinks::message::Kind;
@@ -55,7 +56,7 @@ fn is_pending(fleet: &mut Fleet, rule: &str) -> bool {
 #[test]
 fn findings_arrive_in_order_across_outages_and_leader_changes() {
     for (seed, kind) in [(1, SinkType::Webhook), (2, SinkType::Syslog)] {
-        let (mut fleet, mut dice) = (Fleet::at(&["north"]), Dice::new(seed));
+        let (mut fleet, mut dice) = (fleet_at(&["north"]), Dice::new(seed));
         let mut worker = start(&mut fleet, sink(kind, Format::Json, Topic::Findings));
         let (mut raised, mut received) = (Vec::new(), Vec::new());
         for round in 0..1_500 {
@@ -80,7 +81,7 @@ fn findings_arrive_in_order_across_outages_and_leader_changes() {
 #[test]
 fn a_dead_sink_is_a_finding_until_it_recovers_or_is_removed() {
     let (mut fleet, add) =
-        (Fleet::at(&["north"]), sink(SinkType::Syslog, Format::Cef, Topic::Findings));
+        (fleet_at(&["north"]), sink(SinkType::Syslog, Format::Cef, Topic::Findings));
     let mut worker = start(&mut fleet, add.clone());
     for is_removed in [false, true] {
         raise(&mut fleet, &is_removed.to_string(), Severity::High);
@@ -101,7 +102,7 @@ fn a_dead_sink_is_a_finding_until_it_recovers_or_is_removed() {
 
 #[test]
 fn a_sink_with_nothing_to_send_fails_while_its_secret_is_missing() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
     for (checked, expected) in [(Err("no secret".to_owned()), "no secret"), (Ok(()), "")] {
         worker.set_checked(checked);
@@ -112,7 +113,7 @@ fn a_sink_with_nothing_to_send_fails_while_its_secret_is_missing() {
 
 #[test]
 fn mail_is_grouped_and_rate_limited() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     let mut worker = start(&mut fleet, sink(SinkType::Email, Format::Text, Topic::Findings));
     raise(&mut fleet, "first", Severity::Low);
     assert!(step(&mut worker, &fleet, true).0.is_empty());
@@ -123,7 +124,7 @@ fn mail_is_grouped_and_rate_limited() {
 
 #[test]
 fn mail_gets_changes_only_in_the_daily_digest() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     let add = sink(SinkType::Email, Format::Text, Topic::Findings);
     let digest = Notice {
         occasion: Occasion::Scheduled,
@@ -148,7 +149,7 @@ fn mail_gets_changes_only_in_the_daily_digest() {
 
 #[test]
 fn a_new_webhook_gets_each_pending_finding_also_across_a_leader_change() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     for (title, severity) in
         [("lesser", Severity::Medium), ("closed", Severity::High), ("grave", Severity::High)]
     {
@@ -168,7 +169,7 @@ fn a_new_webhook_gets_each_pending_finding_also_across_a_leader_change() {
 
 #[test]
 fn alertmanager_is_reminded_of_pending_findings() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     ["open", "closed"].iter().for_each(|title| raise(&mut fleet, title, Severity::High));
     resolve(&mut fleet, "closed");
     let mut worker = start(&mut fleet, sink(SinkType::Alertmanager, Format::Json, Topic::Findings));
@@ -182,7 +183,7 @@ fn alertmanager_is_reminded_of_pending_findings() {
 #[test]
 fn an_audit_sink_gets_the_entries_from_before_the_upgrade() {
     let (mut fleet, add) =
-        (Fleet::of_version(1, &["north"]), sink(SinkType::Syslog, Format::Json, Topic::Audit));
+        (fleet_of_version(1, &["north"]), sink(SinkType::Syslog, Format::Json, Topic::Audit));
     fleet.decide(Intent::Note(Note {
         what: "old".into(),
         about: String::new(),
@@ -201,7 +202,7 @@ fn an_audit_sink_gets_the_entries_from_before_the_upgrade() {
 
 #[test]
 fn a_warning_precedes_the_loss_of_audit_entries_and_a_gap_follows_it() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     fleet.fill_audit_log(AUDIT_ENTRIES_MAX / 10 * 9 - 1);
     assert!(!is_pending(&mut fleet, "audit-undelivered"));
     let mut worker = start(&mut fleet, sink(SinkType::Syslog, Format::Json, Topic::Audit));
@@ -244,7 +245,7 @@ fn a_rejected_message_is_set_aside_only_if_a_later_one_is_accepted() {
         (SinkType::Splunk, Format::Json),
         (SinkType::Email, Format::Text),
     ] {
-        let mut fleet = Fleet::at(&["north"]);
+        let mut fleet = fleet_at(&["north"]);
         let mut worker = start(&mut fleet, sink(kind, format, Topic::Findings));
         ["a", "bad", "bad too", "d", "e"]
             .iter()
@@ -281,7 +282,7 @@ fn a_rejected_message_is_set_aside_only_if_a_later_one_is_accepted() {
 
 #[test]
 fn a_heartbeat_comes_once_a_minute() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Heartbeat));
     for (seconds, beats) in [(0, 1), (30, 0), (30, 1)] {
         wait(&mut fleet, seconds);
@@ -295,7 +296,7 @@ fn a_heartbeat_comes_once_a_minute() {
 
 #[test]
 fn a_receiver_that_takes_no_heartbeat_is_failing() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Heartbeat));
     offer(&mut worker, &fleet, |_| false);
     for is_partial in [true, false] {
@@ -320,7 +321,7 @@ fn error(worker: &Worker) -> String {
 #[test]
 fn the_heartbeat_stops_while_a_lost_message_is_reported() {
     let (mut fleet, mut add) =
-        (Fleet::at(&["north"]), sink(SinkType::Webhook, Format::Json, Topic::Findings));
+        (fleet_at(&["north"]), sink(SinkType::Webhook, Format::Json, Topic::Findings));
     add.settings.filter.topics.extend([Topic::Heartbeat]);
     let mut worker = start(&mut fleet, add);
     ["bad", "good"].iter().for_each(|title| raise(&mut fleet, title, Severity::High));
@@ -338,7 +339,7 @@ fn the_heartbeat_stops_while_a_lost_message_is_reported() {
 #[test]
 fn a_deferred_copy_is_sent_again_also_by_a_new_leader_and_is_reported_if_it_is_lost() {
     for is_accepted in [true, false] {
-        let mut fleet = Fleet::at(&["north"]);
+        let mut fleet = fleet_at(&["north"]);
         let mut worker = start(&mut fleet, sink(SinkType::Email, Format::Text, Topic::Findings));
         let defer = |batch: &[Message]| {
             let left = batch
@@ -378,7 +379,7 @@ fn a_deferred_copy_is_sent_again_also_by_a_new_leader_and_is_reported_if_it_is_l
 
 #[test]
 fn a_failed_or_overdue_backup_is_a_finding_until_one_succeeds_or_it_is_resolved() {
-    let mut fleet = Fleet::at(&[]);
+    let mut fleet = fleet_at(&[]);
     let report = |fleet: &mut Fleet, error: Option<&str>| {
         wait(fleet, 1);
         let mut schedule = BackupSchedule::default();
@@ -404,7 +405,7 @@ fn a_failed_or_overdue_backup_is_a_finding_until_one_succeeds_or_it_is_resolved(
 
 #[test]
 fn a_slow_receiver_is_reported_until_it_has_caught_up() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
     (0..20).for_each(|number| raise(&mut fleet, &number.to_string(), Severity::High));
     for seconds in (0..=300).step_by(25) {
@@ -422,7 +423,7 @@ fn a_slow_receiver_is_reported_until_it_has_caught_up() {
 
 #[test]
 fn an_outage_does_not_count_as_slowness() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
     (0..20).for_each(|number| raise(&mut fleet, &number.to_string(), Severity::High));
     step(&mut worker, &fleet, false);
@@ -450,7 +451,7 @@ fn burst(worker: &mut Worker, fleet: &Fleet, mut accepts: impl FnMut() -> bool) 
 #[test]
 fn a_receiver_that_rejected_everything_gets_its_backlog_in_order() {
     for bursts in 0..12 {
-        let mut fleet = Fleet::at(&["north"]);
+        let mut fleet = fleet_at(&["north"]);
         let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
         let titles = ["a", "b", "c", "d"];
         titles.iter().for_each(|title| raise(&mut fleet, title, Severity::High));
@@ -462,7 +463,7 @@ fn a_receiver_that_rejected_everything_gets_its_backlog_in_order() {
 #[test]
 fn faulty_servers_behind_a_load_balancer_lose_nothing() {
     for servers in [2, 3] {
-        let mut fleet = Fleet::at(&["north"]);
+        let mut fleet = fleet_at(&["north"]);
         let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
         (0..10).for_each(|number| raise(&mut fleet, &number.to_string(), Severity::High));
         let mut only_the_last_works = (1..).map(|request| request % servers == 0);
@@ -476,7 +477,7 @@ fn faulty_servers_behind_a_load_balancer_lose_nothing() {
 #[test]
 fn a_doubtful_answer_sets_a_message_aside_only_if_it_never_varies() {
     for (percent_refused, seed) in [(0, 1), (50, 2), (80, 3), (99, 4)] {
-        let (mut fleet, mut dice) = (Fleet::at(&["north"]), Dice::new(seed));
+        let (mut fleet, mut dice) = (fleet_at(&["north"]), Dice::new(seed));
         let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Findings));
         raise(&mut fleet, "bad", Severity::High);
         (0..40).for_each(|number| raise(&mut fleet, &number.to_string(), Severity::High));
@@ -497,7 +498,7 @@ fn a_doubtful_answer_sets_a_message_aside_only_if_it_never_varies() {
 
 #[test]
 fn a_rejected_repeat_does_not_take_the_other_alerts_with_it() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     (0..19).for_each(|number| raise(&mut fleet, &number.to_string(), Severity::High));
     let mut worker = start(&mut fleet, sink(SinkType::Alertmanager, Format::Json, Topic::Findings));
     let repeated = offer(&mut worker, &fleet, |title| title == "7");
@@ -519,7 +520,7 @@ fn a_replaced_sink_keeps_its_latest_success_only_for_the_same_working_receiver()
         (3, same, true, false),
         (2, other, true, true),
     ] {
-        let mut fleet = Fleet::of_version(version, &["north"]);
+        let mut fleet = fleet_of_version(version, &["north"]);
         let mut add = sink(SinkType::Webhook, Format::Json, Topic::Findings);
         let mut worker = start(&mut fleet, add.clone());
         for (title, accepts) in [("a", true), ("b", !has_failed)] {
@@ -537,7 +538,7 @@ fn a_replaced_sink_keeps_its_latest_success_only_for_the_same_working_receiver()
 
 #[test]
 fn a_doubtful_answer_to_a_heartbeat_is_first_retried_as_an_outage() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Json, Topic::Heartbeat));
     let drop_connection = |worker: &mut Worker, fleet: &Fleet, times| {
         for _ in 0..times {
@@ -557,7 +558,7 @@ fn a_doubtful_answer_to_a_heartbeat_is_first_retried_as_an_outage() {
 
 #[test]
 fn a_quiet_chat_channel_gets_one_message_a_month() {
-    let mut fleet = Fleet::at(&["north"]);
+    let mut fleet = fleet_at(&["north"]);
     let mut worker = start(&mut fleet, sink(SinkType::Webhook, Format::Teams, Topic::Findings));
     for (days, beats) in [(0, 0), (1, 1), (29, 0), (1, 1), (1, 0)] {
         wait(&mut fleet, days * 86_400);

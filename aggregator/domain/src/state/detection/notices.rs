@@ -11,6 +11,9 @@ use crate::state::receipt::Receipt;
 use crate::state::storage::record::{record, words};
 use crate::state::storage::table::{Entity, Removable};
 
+/// Begins the name of each fact of a notification that is one row of a list: `row.00`.
+pub const ROW: &str = "row";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Occasion {
     WorkCreated,

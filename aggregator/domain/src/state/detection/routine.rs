@@ -52,17 +52,17 @@ const DOCKS: &[[u8; 3]] = &[
 ];
 
 /// Whether a MAC address belongs to a VRRP, HSRP or GLBP group or a firewall cluster.
-pub(crate) fn is_virtual(mac: MacAddress) -> bool {
+pub fn is_virtual(mac: MacAddress) -> bool {
     (mac.is_reused() && !mac.is_local()) || CLUSTERS.iter().any(|prefix| mac.0.starts_with(prefix))
 }
 
-pub(crate) fn is_dock(mac: MacAddress) -> bool {
+pub fn is_dock(mac: MacAddress) -> bool {
     DOCKS.iter().any(|oui| mac.0.starts_with(oui))
 }
 
 impl Device {
     /// Whether it may be an ordinary computer.
-    pub(crate) fn is_general_purpose(&self) -> bool {
+    pub fn is_general_purpose(&self) -> bool {
         !self.router && self.answers().is_none_or(|answers| answers.traits.is_general_purpose())
     }
 }

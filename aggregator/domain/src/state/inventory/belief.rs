@@ -24,7 +24,7 @@ record!(Belief { set_aside, conflicts });
 
 impl Belief {
     /// `set_aside` has the attribute and the first time of each observation.
-    pub(crate) fn new<'a>(
+    pub fn new<'a>(
         set_aside: impl Iterator<Item = (&'a str, Timestamp)>,
         conflicts: Vec<Evidence>,
     ) -> Self {
@@ -42,11 +42,11 @@ impl Belief {
 /// Classifications with the beliefs behind them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Beliefs {
-    pub(crate) verdicts: Verdicts,
+    pub verdicts: Verdicts,
     /// A device that is missing here keeps its belief.
-    pub(crate) changed: BTreeMap<DeviceId, Belief>,
+    pub changed: BTreeMap<DeviceId, Belief>,
     /// The devices whose answers change because a value has lasted, in order.
-    pub(crate) lasted: Vec<DeviceId>,
+    pub lasted: Vec<DeviceId>,
 }
 
 record!(Beliefs { verdicts, changed, lasted });
@@ -58,7 +58,7 @@ impl Device {
     }
 
     /// Returns whether the belief has changed.
-    pub(crate) fn believe(&mut self, belief: &Belief) -> bool {
+    pub fn believe(&mut self, belief: &Belief) -> bool {
         let is_new = self.belief() != belief;
         if is_new {
             self.change_annex(|annex| annex.belief = belief.clone());
@@ -74,7 +74,7 @@ impl Device {
 
     /// Whether the record shows a reported version as the device's firmware or operating system.
     /// A pack may have reworded the value.
-    pub(crate) fn records_version(&self, key: &str, value: &str, first_seen: Timestamp) -> bool {
+    pub fn records_version(&self, key: &str, value: &str, first_seen: Timestamp) -> bool {
         let mut answers =
             [Field::Software, Field::Platform].into_iter().flat_map(|field| self.answer(field));
         answers.any(|answer| {

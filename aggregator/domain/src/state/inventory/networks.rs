@@ -71,7 +71,7 @@ impl Network {
     }
 
     /// Whether its zone is that of medical equipment.
-    pub(crate) fn is_clinical(&self) -> bool {
+    pub fn is_clinical(&self) -> bool {
         self.zone.eq_ignore_ascii_case("clinical")
     }
 
@@ -81,7 +81,7 @@ impl Network {
     }
 
     /// Whether its zone gives its addresses to one host after another.
-    pub(crate) fn is_pool(&self) -> bool {
+    pub fn is_pool(&self) -> bool {
         ["guest", "vpn"].iter().any(|pool| self.zone.eq_ignore_ascii_case(pool))
     }
 

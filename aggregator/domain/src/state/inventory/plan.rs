@@ -200,7 +200,7 @@ impl State {
     }
 
     /// Changes with every network and document, and also with their traffic and bookkeeping. It reads no row.
-    pub(crate) const fn settings_sum(&self) -> u64 {
+    pub const fn settings_sum(&self) -> u64 {
         self.tables.networks.settled_sum() ^ self.tables.documents.settled_sum()
     }
 

@@ -2,7 +2,6 @@
 
 use std::net::IpAddr;
 
-use wardmesh_common::advisory::Maker;
 use wardmesh_common::id::{SensorId, SiteId};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
@@ -11,12 +10,13 @@ use super::devices::Device;
 use super::evidence::{self, Evidence, Field};
 use super::facts::Fact;
 use super::identity::Identity;
+use crate::advisory::Maker;
 use crate::correlate::EventRef;
 use crate::state::storage::digest::keyed;
 use crate::state::storage::record::{Record, record, variants, words};
 
 /// The fields that the classifier decides. `Platform` holds the operating system and `Software` the firmware.
-pub(crate) const ANSWERED: [Field; 6] =
+pub const ANSWERED: [Field; 6] =
     [Field::Class, Field::Vendor, Field::Model, Field::Platform, Field::Software, Field::Serial];
 
 /// A broad group of device classes.
@@ -66,7 +66,7 @@ pub struct Profile {
     /// Held until the answers show whether this is a fixed-function device.
     pub(in crate::state) contacts: Vec<Contact>,
     /// The category label and the time it was set.
-    pub(crate) category: Option<(Category, Timestamp)>,
+    pub category: Option<(Category, Timestamp)>,
 }
 
 record!(Profile { facts, changes, is_answered, answers, former, turned, contacts, category });
@@ -77,9 +77,9 @@ pub struct Answers {
     /// `Device::input_hash` at the time.
     pub(crate) input: u64,
     /// `Device::last_seen` at the time.
-    pub(crate) until: Timestamp,
+    pub until: Timestamp,
     /// At most one for each field. The weight is the confidence and the source is the deciding fact.
-    pub(crate) values: Vec<Evidence>,
+    pub values: Vec<Evidence>,
     pub traits: Traits,
     /// The number of rows that were merged into the device.
     pub(super) parts: u8,
@@ -106,7 +106,7 @@ impl Answers {
 /// What follows from a device's class and product.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traits {
-    pub(crate) category: Option<Category>,
+    pub category: Option<Category>,
     /// Per mille.
     pub criticality: u16,
     pub fixed_function: bool,
@@ -315,7 +315,7 @@ impl Device {
     }
 
     /// Whether a gateway reports it, or one of its merged rows. The gateway has equipment types too, beside other HL7 facts.
-    pub(crate) fn is_reported(&self) -> bool {
+    pub fn is_reported(&self) -> bool {
         let keys = self.profile().facts.iter().map(Fact::key);
         let hl7 = keys.filter(|key| key.starts_with("hl7."));
         let describes = |known: &Evidence| {
@@ -327,7 +327,7 @@ impl Device {
     }
 
     /// A hash that changes with everything that the classifier reads.
-    pub(crate) fn input_hash(&self) -> u64 {
+    pub fn input_hash(&self) -> u64 {
         let mut bytes = Vec::with_capacity(512);
         (self.profile().changes, ((self.router, self.is_hl7_relay()), self.mac()))
             .write(&mut bytes);
@@ -342,7 +342,7 @@ impl Device {
     }
 
     /// Whether its answers follow from its present facts. Call it on a merged device as a whole.
-    pub(crate) fn is_classified(&self) -> bool {
+    pub fn is_classified(&self) -> bool {
         self.profile().is_answered
             && self.answers().is_some_and(|one| one.input == self.input_hash())
     }

@@ -6,7 +6,6 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_common::advisory::Maker;
 use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
@@ -15,6 +14,7 @@ use super::devices::{Device, LATENESS};
 use super::evidence::{Evidence, Field};
 use super::identity::{self, Identity};
 use super::merging::{Assembly, PARTS_MAX};
+use crate::advisory::Maker;
 use crate::correlate::overlap;
 use crate::state::State;
 use crate::state::effects::Effects;

@@ -22,16 +22,16 @@ use crate::state::receipt::Receipt;
 use crate::state::storage::record::{record, variants, words};
 
 /// The sensor's name for the equipment that an observation describes.
-pub(crate) const UNIT_KEY: &str = "unit.key";
+pub const UNIT_KEY: &str = "unit.key";
 /// The sensor's sign that a host passes traffic on.
-pub(crate) const RELAY_SIGN: &str = "relay.sign";
+pub const RELAY_SIGN: &str = "relay.sign";
 /// A virtual address that a host advertises.
 pub const ADVERTISED: &str = "service.address";
 
 /// The host through which a row is reached.
 pub(in crate::state) const VIA: &str = "link.via";
 /// A station's own address sends packets that have passed one router.
-pub(crate) const TRANSLATES: &str = "link.translates";
+pub const TRANSLATES: &str = "link.translates";
 /// A host from which the leader has separated a row.
 const APART: &str = "link.apart";
 const SHARING: &str = "link.sharing";
@@ -46,28 +46,28 @@ const EQUIPMENT: [&str; 7] = ["astm", "dicom", "hl7", "intellivue", "medibus", "
 /// A device that is silent at its own addresses for this long is described by its relayed traffic.
 const MOVED_AFTER: Duration = Duration::from_hours(1);
 
-pub(crate) fn protocol_of(key: &str) -> &str {
+pub fn protocol_of(key: &str) -> &str {
     key.split_once('.').map_or(key, |(protocol, _)| protocol)
 }
 
-pub(crate) fn describes_equipment(key: &str) -> bool {
+pub fn describes_equipment(key: &str) -> bool {
     EQUIPMENT.contains(&protocol_of(key))
 }
 
 /// Whether an attribute is a serial number that only the unit itself sends. DICOM and HL7 messages are passed on.
-pub(crate) fn is_own_serial(key: &str) -> bool {
+pub fn is_own_serial(key: &str) -> bool {
     ["intellivue.serial", "poct1a.serial", "sdc.serial_number"].contains(&key)
 }
 
 /// One observed value of an attribute.
 #[derive(Clone, Copy)]
-pub(crate) struct Value<'a> {
-    pub(crate) key: &'a str,
-    pub(crate) text: &'a str,
-    pub(crate) period: Period,
+pub struct Value<'a> {
+    pub key: &'a str,
+    pub text: &'a str,
+    pub period: Period,
 }
 
-pub(crate) fn values(row: &Device) -> impl Iterator<Item = Value<'_>> + Clone {
+pub fn values(row: &Device) -> impl Iterator<Item = Value<'_>> + Clone {
     let facts = row.profile().facts.iter();
     let facts = facts.map(|one| Value { key: one.key(), text: one.value(), period: one.period() });
     facts.chain(row.evidence.iter().map(|one| Value {
@@ -193,7 +193,7 @@ impl Device {
     }
 
     /// The advertisement that covers an address. A full list may have lost it, so any then counts.
-    pub(crate) fn advertisement_of(&self, ip: IpAddr) -> Option<&Fact> {
+    pub fn advertisement_of(&self, ip: IpAddr) -> Option<&Fact> {
         let all = self.facts_of(ADVERTISED);
         let exact = all.clone().find(|fact| fact.value().parse() == Ok(ip));
         let is_full = all.clone().count() >= VALUES_KEPT && !self.has_ip(ip);

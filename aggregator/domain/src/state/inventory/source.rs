@@ -117,7 +117,7 @@ impl Source {
     }
 
     /// The source of the values that an answer about look-alikes gives. Only people add such names, so they have no limit.
-    pub(crate) fn of_look_alikes(service: &str) -> Self {
+    pub fn of_look_alikes(service: &str) -> Self {
         intern(&mut INTERNED.lock(), &format!("{LOOK_ALIKES}{service}"))
     }
 

@@ -11,7 +11,7 @@ use super::facts::Fact;
 pub const LASTING: Duration = Duration::from_hours(12);
 
 /// It must also have been seen this often. Part of apply version 4.
-pub(crate) const SIGHTINGS_MIN: u32 = 3;
+pub const SIGHTINGS_MIN: u32 = 3;
 
 /// A value that returns after this long, and had a successor meanwhile, starts anew. Part of apply version 4.
 const FORGOTTEN: Duration = Duration::from_hours(7 * 24);
@@ -35,12 +35,12 @@ impl Period {
         self.last.since(self.first)
     }
 
-    pub(crate) fn has_lasted(self) -> bool {
+    pub fn has_lasted(self) -> bool {
         self.span() >= LASTING && self.sightings >= SIGHTINGS_MIN
     }
 
     /// The period of two values that mean the same.
-    pub(crate) fn joined(self, other: Self) -> Self {
+    pub fn joined(self, other: Self) -> Self {
         Self {
             first: self.first.min(other.first),
             last: self.last.max(other.last),
@@ -67,12 +67,12 @@ impl Period {
     }
 
     /// Whether it replaced another value long enough ago to be sure of it.
-    pub(crate) fn has_succeeded(self, old: Self) -> bool {
+    pub fn has_succeeded(self, old: Self) -> bool {
         self.replaces(old) && self.time_alone(old) >= LASTING
     }
 
     /// Whether it is seen far less often than a value that is seen over the same time.
-    pub(crate) fn is_rare_beside(self, usual: Self) -> bool {
+    pub fn is_rare_beside(self, usual: Self) -> bool {
         let weight = |one: Self, other: Self| {
             u128::from(one.sightings) * other.span().max(LASTING).as_millis()
         };

@@ -55,28 +55,28 @@ record!(Packed { field, text, source, confidence, since, is_turn });
 
 /// The classification of one device.
 #[derive(Clone, Debug)]
-pub(crate) struct Outcome {
-    pub(crate) traits: Traits,
-    pub(crate) values: Vec<Value>,
+pub struct Outcome {
+    pub traits: Traits,
+    pub values: Vec<Value>,
 }
 
 /// The answer for one field.
 #[derive(Clone, Debug)]
-pub(crate) struct Value {
-    pub(crate) field: Field,
-    pub(crate) text: String,
+pub struct Value {
+    pub field: Field,
+    pub text: String,
     /// The key of the deciding fact.
-    pub(crate) source: Source,
-    pub(crate) confidence: u16,
+    pub source: Source,
+    pub confidence: u16,
     /// The event time from which it holds.
-    pub(crate) since: Timestamp,
+    pub since: Timestamp,
     /// New traffic contradicts the previous answer.
-    pub(crate) is_turn: bool,
+    pub is_turn: bool,
 }
 
 impl Outcome {
     /// Whether committing it would change nothing.
-    pub(crate) fn confirms(&self, answers: &Answers) -> bool {
+    pub fn confirms(&self, answers: &Answers) -> bool {
         let is_same = |(new, old): (&Value, &Evidence)| {
             (new.field, clipped(&new.text), new.source, new.confidence, new.since)
                 == (old.field, &*old.value, old.source, old.weight, old.first_seen)
@@ -89,7 +89,7 @@ impl Outcome {
 
 impl Verdicts {
     /// Packs each device's id, input hash and changed outcome.
-    pub(crate) fn pack(all: impl IntoIterator<Item = (DeviceId, u64, Option<Outcome>)>) -> Self {
+    pub fn pack(all: impl IntoIterator<Item = (DeviceId, u64, Option<Outcome>)>) -> Self {
         let (mut texts, mut sources) = (BTreeMap::new(), BTreeMap::new());
         let mut pack = |Value { field, text, source, confidence, since, is_turn }| {
             let (text, source) = (index(&mut texts, text), index(&mut sources, source));
@@ -127,7 +127,7 @@ fn by_index<T>(indices: BTreeMap<T, u32>) -> Vec<T> {
 
 impl Device {
     /// Gives a reader's copy of a device the answers for its facts.
-    pub(crate) fn show(&mut self, outcome: &Outcome) {
+    pub fn show(&mut self, outcome: &Outcome) {
         let answers = self.answers_from(outcome);
         self.single = answers.traits.fixed_function;
         self.profile_mut().answers = Some(answers);
@@ -217,10 +217,7 @@ impl State {
     }
 
     /// The subjects of a range of rows. They stay valid after the state's lock is released.
-    pub(crate) fn subjects(
-        &self,
-        from: Bound<(TenantId, DeviceId)>,
-    ) -> impl Iterator<Item = Arc<Device>> {
+    pub fn subjects(&self, from: Bound<(TenantId, DeviceId)>) -> impl Iterator<Item = Arc<Device>> {
         self.tables.devices.shared((from, Bound::Unbounded)).map(|row| match self.subject(&row) {
             Cow::Owned(whole) => Arc::new(whole),
             Cow::Borrowed(_) => row,

@@ -148,7 +148,7 @@ fn a_replica_from_a_snapshot_goes_on_where_it_was() {
     let mut bytes = Vec::new();
     fleet.state.write(&mut bytes).unwrap();
     let state = State::read(&mut bytes.as_slice()).unwrap();
-    let mut copy = Fleet { state, now: fleet.now };
+    let mut copy = Fleet { state, now: fleet.now, step: fleet.step };
     for fleet in [&mut fleet, &mut copy] {
         let mut feed = fleet.feed(3);
         fleet.hear(&mut feed, &[signal("arp-scan", 3 * HOUR)]);

@@ -6,11 +6,11 @@ use super::super::State;
 use super::super::command::{Action, UpdateFinding};
 use super::super::intents::{Decision, Intent};
 use super::super::testkit::*;
+use crate::mud::Allowed;
 use crate::state::detection::findings::{Finding, Status};
 use crate::state::inventory::evidence::Field;
 use crate::state::inventory::labels::{Label, Speaker};
 use crate::state::resources::v1::policies::Policy;
-use wardmesh_common::mud::Allowed;
 
 pub(super) const DAY: u64 = 86_400;
 pub(super) const PUMP: &str = "00:03:b1:00:00:01";

@@ -1,8 +1,8 @@
 //! The steps from one apply version to the next.
 
 use wardmesh_common::id::{FindingId, MintedId};
-use wardmesh_common::mud::Allowed;
 
+use crate::mud::Allowed;
 use crate::state::command::{Action, Command, ReportCertificate};
 use crate::state::detection::findings::{FINDINGS_MAX, Finding, Status};
 use crate::state::intents::{Decision, Intent, Note};

@@ -6,7 +6,6 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
-use wardmesh_common::advisory;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 
@@ -18,6 +17,7 @@ use super::publications::{AdvisoryDetails, Details};
 use super::recalls::StoredRecall;
 use super::records::{self, StoredRecord};
 use super::sboms::StoredSbom;
+use crate::advisory;
 use crate::state::State;
 use crate::state::receipt::Receipt;
 use crate::state::resources::documents::Document;

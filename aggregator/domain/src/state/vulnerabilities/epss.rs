@@ -2,10 +2,10 @@
 //!
 //! The list has 300,000 entries, so each CVE year is one row and one command.
 
-use wardmesh_common::advisory::Scored;
 use wardmesh_common::id::TenantId;
 
 use super::advisories::ID_BYTES_MAX;
+use crate::advisory::Scored;
 use crate::state::State;
 use crate::state::actor::{Handler, Scope};
 use crate::state::receipt::Receipt;

@@ -5,12 +5,12 @@
 
 use std::ops::Bound;
 
-use wardmesh_common::advisory;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 
 use super::advisories::ID_BYTES_MAX;
 use super::feeds::Feed;
+use crate::advisory;
 use crate::state::State;
 use crate::state::actor::{Handler, Scope};
 use crate::state::receipt::Receipt;

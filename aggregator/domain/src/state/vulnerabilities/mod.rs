@@ -1,7 +1,7 @@
 //! Stores advisories, CVE records, KEV, EPSS, SBOMs, recalls and dispositions. Matching them to devices is not replicated.
 //!
 //! ```text
-//! imported file ─► intent ─► table ─► wardmesh_analysis::exposures
+//! imported file ─► intent ─► table ─► wardmesh_vulnerabilities::exposures
 //! ```
 
 pub mod advisories;

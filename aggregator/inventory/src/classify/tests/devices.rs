@@ -1,7 +1,8 @@
 //! What the built-in knowledge answers for each kind of evidence.
 
+use wardmesh_domain::packs::{Class, PACK};
+
 use super::*;
-use crate::packs::{Class, PACK};
 
 #[test]
 fn a_modality_is_known_by_what_it_stores_in_any_order() {

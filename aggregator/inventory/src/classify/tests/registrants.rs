@@ -36,7 +36,7 @@ fn each_registrant_of_a_catalogued_vendor_gives_its_name_and_category() {
         .map(String::as_str)
         .collect();
     let registry: BTreeSet<_> =
-        crate::state::inventory::oui::registrants().map(str::trim).collect();
+        wardmesh_domain::state::inventory::oui::registrants().map(str::trim).collect();
     let row = |registrant: &str| {
         let result = built_in(&format!("oui={registrant}"));
         Some(Row {

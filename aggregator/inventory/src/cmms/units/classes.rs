@@ -9,7 +9,6 @@ use wardmesh_domain::state::inventory::evidence::Field;
 
 use super::ListedUnit;
 use crate::cmms::likeness::{are_alike, model_key};
-use crate::exposures::{Catalogue, Unseen};
 use crate::summary::built_in;
 
 /// The vendor, model and class of some units.
@@ -123,13 +122,5 @@ impl ModelClasses {
         let mut peers = self.0.get(&unit.model_key())?.iter().filter(|peer| !is_namesake(peer));
         let class = &peers.next()?.class;
         peers.all(|other| other.class == *class).then_some(class)
-    }
-
-    /// A unit with its inherited class, unless the product catalogue knows its model.
-    pub fn unseen(&self, unit: &ListedUnit, products: &Catalogue) -> Unseen {
-        let mut unseen = unit.unseen();
-        let class = self.inherited(unit).filter(|_| products.class_of(&unseen.listed).is_none());
-        unseen.listed.said.extend(class.map(|class| (Field::Class, class.to_owned())));
-        unseen
     }
 }

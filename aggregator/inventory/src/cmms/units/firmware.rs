@@ -19,20 +19,57 @@ use wardmesh_domain::state::inventory::source::Source;
 use super::{Entry, ListedUnit};
 use crate::cmms::differences::version;
 use crate::cmms::likeness::model_key;
-use crate::exposures::{Claim, Dispute, Equipment, ListedVersions, is_version};
-use crate::search::natural_key;
+use crate::keys::natural_key;
+use crate::version::is_version;
 
 /// The key of a model's [`FirmwareLists`].
 pub fn answer_key(vendor: &str, model: &str) -> String {
     HEXLOWER.encode(&Sha256::digest(model_key(vendor, model))[..12])
 }
 
+/// One list's version of a unit's firmware.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Claim {
+    pub version: String,
+    pub list: String,
+}
+
+/// The lists that differ about a unit's firmware.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Dispute {
+    /// As listed; empty if no list has one.
+    pub vendor: String,
+    pub model: String,
+    pub lists: BTreeSet<String>,
+    /// The version that counts, and then those that no answer has overruled.
+    pub claims: Vec<Claim>,
+}
+
+impl Dispute {
+    pub fn is_open(&self) -> bool {
+        self.claims.len() > 1
+    }
+
+    pub fn describe(&self) -> String {
+        let each =
+            self.claims.iter().map(|one| format!("the list '{}' has {}", one.list, one.version));
+        Vec::from_iter(each).join(", ")
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum ListedVersions {
+    Disputed(Arc<Dispute>),
+    /// The unit has no firmware, and may be any of its model's unjoined rows. These are their versions.
+    OfModel(Vec<String>),
+}
+
 /// The outcome for one unit whose lists differ.
 #[derive(Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Ruling {
+pub struct Ruling {
     dispute: Arc<Dispute>,
     /// The time of the latest import or answer behind the version that counts.
-    pub(crate) since: Timestamp,
+    pub since: Timestamp,
 }
 
 impl Ruling {
@@ -79,7 +116,7 @@ impl Ruling {
     }
 
     /// The command that gives a device the version that counts. All lists share one label, which each join overwrites.
-    pub(crate) fn label(&self, device: DeviceId) -> Intent {
+    pub fn label(&self, device: DeviceId) -> Intent {
         let values = vec![(Field::Software, self.version().to_owned())];
         Intent::Label(Label { device, expected: Vec::new(), speaker: Speaker::Inventory, values })
     }
@@ -137,18 +174,23 @@ impl Firmware {
     }
 
     /// `parts` has the members of a merged device.
-    pub(crate) fn ruling(&self, id: DeviceId, parts: &[DeviceId]) -> Option<&Ruling> {
+    pub fn ruling(&self, id: DeviceId, parts: &[DeviceId]) -> Option<&Ruling> {
         [&id].into_iter().chain(parts).find_map(|id| self.rulings.get(id))
     }
 
     /// The versions that the lists suggest for some equipment, unless it reports one or a person has entered one.
-    pub fn versions(&self, equipment: Equipment<'_>, parts: &[DeviceId]) -> Option<ListedVersions> {
-        let ruling = self.ruling(equipment.id(), parts);
+    pub fn versions(
+        &self,
+        id: DeviceId,
+        seen: Option<&Device>,
+        parts: &[DeviceId],
+    ) -> Option<ListedVersions> {
+        let ruling = self.ruling(id, parts);
         let disputed = ruling.map(|one| ListedVersions::Disputed(Arc::clone(&one.dispute)));
-        match equipment {
-            Equipment::Unseen(_) => disputed,
-            Equipment::Seen(device) if device.firmware().is_none() => self.of_model(device),
-            Equipment::Seen(device) => disputed.filter(|_| has_only_listed_firmware(device)),
+        match seen {
+            None => disputed,
+            Some(device) if device.firmware().is_none() => self.of_model(device),
+            Some(device) => disputed.filter(|_| has_only_listed_firmware(device)),
         }
     }
 

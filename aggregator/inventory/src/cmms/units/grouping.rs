@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_files::plain;
 
 use super::{Entry, is_same_host};
 use crate::cmms::likeness::{are_alike, are_other_macs, loose};
 use crate::cmms::matching::SHORT;
-use crate::files::plain;
 
 /// An identifier that more entries than this share identifies none.
 const SHARERS_MAX: usize = 64;

@@ -4,9 +4,9 @@ use std::hash::{BuildHasher, RandomState};
 use std::net::IpAddr;
 
 use hashbrown::HashTable;
-use wardmesh_analysis::flows::TOTALS_MAX;
 use wardmesh_common::id::SiteId;
 use wardmesh_common::net::Transport;
+use wardmesh_inventory::flows::TOTALS_MAX;
 use wardmesh_store::rollups::{End, Row};
 
 use super::Connection;

@@ -12,12 +12,13 @@ use wardmesh_common::net::MacAddress;
 use wardmesh_common::switch_ports::abbreviated;
 use wardmesh_common::time::{Timestamp, span};
 use wardmesh_common::wording;
+use wardmesh_inventory::keys::{Key, natural_key};
+use wardmesh_inventory::local_time;
+use wardmesh_vulnerabilities::risk::LEVELS;
 
 use super::syntax::Literal;
 use super::{Context, Type, Value};
-use crate::local_time;
-use crate::risk::LEVELS;
-use crate::search::{Key, UNKNOWN, natural_key};
+use crate::device_search::UNKNOWN;
 
 type Bounds<T> = (Bound<T>, Bound<T>);
 

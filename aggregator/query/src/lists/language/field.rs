@@ -4,10 +4,10 @@ use jiff::tz::TimeZone;
 use wardmesh_common::text::distance;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording;
+use wardmesh_inventory::local_time;
 
 use super::Value;
-use crate::local_time;
-use crate::search::{DEVICES, SUPERSEDED};
+use crate::device_search::{DEVICES, SUPERSEDED};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Type {
@@ -86,7 +86,10 @@ impl Type {
             },
             (Value::Number(bytes), Self::Bytes) => wording::bytes(*bytes as u64),
             (Value::Number(score), Self::Score) => {
-                format!("{score} {}", wording::label(crate::risk::level(*score as u8)))
+                format!(
+                    "{score} {}",
+                    wording::label(wardmesh_vulnerabilities::risk::level(*score as u8))
+                )
             }
             (Value::Number(number), _) => number.to_string(),
             (Value::Time(at), Self::Deadline) => format!("{:.10}", at.to_rfc3339_millis()),
@@ -129,13 +132,13 @@ pub struct Field {
 #[macro_export]
 macro_rules! fields {
     (for<$life:lifetime> |$row:ident: $type:ty| $($name:literal $label:literal $kind:expr => $cell:expr;)*) => {
-        const FIELDS: &[$crate::lists::Field] = {
-            use $crate::lists::Type::*;
-            &[$($crate::lists::Field { name: $name, label: $label, kind: $kind }),*]
+        const FIELDS: &[$crate::lists::language::Field] = {
+            use $crate::lists::language::Type::*;
+            &[$($crate::lists::language::Field { name: $name, label: $label, kind: $kind }),*]
         };
 
-        fn read<$life>(row: $type, field: usize) -> $crate::lists::Cell<$life> {
-            let readers: &[fn($type) -> $crate::lists::Cell<$life>] = &[$(|$row| $cell.into()),*];
+        fn read<$life>(row: $type, field: usize) -> $crate::lists::language::Cell<$life> {
+            let readers: &[fn($type) -> $crate::lists::language::Cell<$life>] = &[$(|$row| $cell.into()),*];
             readers[field](row)
         }
     };
@@ -193,7 +196,7 @@ impl Schema {
                 })
             }
             Some((head, rest)) if head.kind == Type::Custom => {
-                let own = crate::annotations::field_name(rest)?;
+                let own = wardmesh_inventory::annotations::field_name(rest)?;
                 Ok(Path {
                     name: format!("{}.{own}", head.name),
                     label: wording::label(&own),

@@ -4,10 +4,11 @@ use std::collections::HashMap;
 use std::ops::Range;
 
 use wardmesh_common::wording;
+use wardmesh_inventory::keys::key_of;
+use wardmesh_vulnerabilities::risk::level;
 
 use super::order::append_key;
-use super::{Context, Path, Source, Type, Value, key_of, quoted};
-use crate::risk::level;
+use super::{Context, Path, Source, Type, Value, quoted};
 
 /// A field with more values is nearly an ID, and each group takes some 500 bytes.
 const GROUPS_MAX: usize = 50_000;

@@ -2,8 +2,9 @@
 
 use std::collections::BinaryHeap;
 
+use wardmesh_inventory::keys::natural_key;
+
 use super::{Group, Path, Schema, Source, Type, Value};
-use crate::search::natural_key;
 
 #[derive(Clone, Debug)]
 pub struct Sort {

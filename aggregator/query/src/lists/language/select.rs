@@ -8,9 +8,10 @@ use memchr::memmem::Finder;
 use sha2::{Digest, Sha256};
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::map::Prehashed;
+use wardmesh_inventory::keys::key_of;
 
 use super::{Cell, Path, Subject, Term, Value};
-use crate::search::{Search, keep, narrow_by_code, notations};
+use crate::device_search::{Search, keep, narrow_by_code, notations};
 
 /// Numbers the cells of a column. Rows with one number have equal cells, which are then read once.
 pub struct Codes<'a> {
@@ -68,11 +69,6 @@ pub trait Row {
     fn devices(&self) -> Vec<DeviceId> {
         Vec::new()
     }
-}
-
-/// The key of a row's ID. Watches store it.
-pub fn key_of(id: &str) -> u128 {
-    Sha256::digest(id).iter().take(16).fold(0, |key, byte| key << 8 | u128::from(*byte))
 }
 
 impl<R: Row> Table for Vec<R> {

@@ -5,7 +5,7 @@
 use wardmesh_common::time::Timestamp;
 
 use super::*;
-use crate::search::DEVICES;
+use crate::device_search::DEVICES;
 
 fn at(text: &str) -> Cell<'static> {
     format!("{text}:00Z").parse::<Timestamp>().unwrap().into()

@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use wardmesh_domain::look_alikes::Part;
 use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_inventory::look_alikes::Part;
+use wardmesh_inventory::summary::built_in;
 
-use crate::search::{Alike, Kind};
-use crate::summary::built_in;
+use crate::device_search::{Alike, Kind};
 
 /// The members that must agree for a proposal.
 const WITNESSES_MIN: u32 = 3;

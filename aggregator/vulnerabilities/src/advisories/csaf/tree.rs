@@ -2,10 +2,11 @@
 
 use std::collections::{HashMap, HashSet};
 
+use wardmesh_inventory::words::{fold, is_among, mentions, split};
+
 use super::schema::{Branch, FullName, Identification, Relationship, Tree};
 use crate::advisories::range::Range;
 use crate::advisories::vocabulary::{GENERIC, names_part};
-use crate::advisories::words::{fold, is_among, mentions, split};
 
 /// Relationships may build on each other. This bounds the depth, and so any cycle.
 const NESTING_MAX: usize = 8;

@@ -6,10 +6,10 @@ use std::io::{self, BufReader, Cursor, Read, Seek};
 use flate2::bufread::MultiGzDecoder;
 use serde_json::value::RawValue;
 use wardmesh_common::time::Timestamp;
+use wardmesh_files::{FILE_BYTES_MAX, HEAD_BYTES, Packing, text};
 
 use super::Layout;
 use super::list::{List, TOO_LARGE};
-use crate::files::{FILE_BYTES_MAX, HEAD_BYTES, Packing, text};
 
 /// Layers of packing. The CVE List has a zip file in a zip file.
 const DEPTH_MAX: usize = 4;
@@ -66,7 +66,7 @@ pub fn spool_in_memory(from: &mut dyn Read) -> io::Result<Box<dyn Seekable>> {
     let mut bytes = Vec::new();
     from.take(FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?;
     match bytes.len() > FILE_BYTES_MAX {
-        true => Err(io::Error::other(crate::files::FileError::TooLarge)),
+        true => Err(io::Error::other(wardmesh_files::FileError::TooLarge)),
         false => Ok(Box::new(Cursor::new(bytes))),
     }
 }

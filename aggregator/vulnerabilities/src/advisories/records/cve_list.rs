@@ -4,11 +4,11 @@ use serde::Deserialize;
 use wardmesh_domain::state::vulnerabilities::records::{
     Configuration, CveRecord, Form, Origin, Product, ProductKind, Span,
 };
+use wardmesh_inventory::words::is_among;
 
 use super::nvd::{Applicability, Cvss};
 use super::{Description, merge, span, summary, time};
 use crate::advisories::identifier::{Cpe, Identifier, named_key};
-use crate::advisories::words::is_among;
 
 /// Words that stand for no vendor, product or bound.
 const PLACEHOLDERS: &str = " - n/a na unspecified unknown none";
@@ -244,7 +244,7 @@ impl Versions {
         let is_open = to.ends_with('*') && !to.ends_with(".*") || is_among(to, PLACEHOLDERS);
         let (mut start, mut spans) = ((from.unwrap_or_default(), self.status.as_str()), Vec::new());
         let mut changes: Vec<_> = self.changes.iter().collect();
-        changes.sort_by_key(|one| crate::search::natural_key(&one.at));
+        changes.sort_by_key(|one| wardmesh_inventory::keys::natural_key(&one.at));
         for Change { at, status } in changes {
             spans.extend(with(start.1, span(Form::FromBefore, start.0, at)));
             start = (at, status);

@@ -6,10 +6,10 @@ use std::io::Read;
 
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
+use wardmesh_files::FILE_BYTES_MAX;
 
 use super::archive::{Item, WalkError};
 use super::{Layout, time};
-use crate::files::FILE_BYTES_MAX;
 
 pub(super) const TOO_LARGE: &str = "a document or record exceeds the limit of 50 MiB";
 

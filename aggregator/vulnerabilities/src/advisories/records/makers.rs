@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::vulnerabilities::records::{CveRecord, Product};
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::words::texts;
 
 use crate::advisories::company::{Company, catalogued};
 use crate::advisories::identifier::split_key;
-use crate::advisories::words::texts;
 
 /// The most words in a maker's name.
 const WORDS_MAX: usize = 3;

@@ -89,7 +89,7 @@ impl Document {
         let affected = self.affected.iter().flatten().filter_map(Affected::product);
         affected.for_each(|product| merge(&mut products, product));
         let cves = |ids: &mut dyn Iterator<Item = &String>| -> Vec<String> {
-            ids.filter(|id| wardmesh_common::advisory::cve(id).is_some()).cloned().collect()
+            ids.filter(|id| wardmesh_domain::advisory::cve(id).is_some()).cloned().collect()
         };
         let mut own = self.aliases.iter().chain(&self.upstream).flatten().chain([&self.id]);
         let mut own = cves(&mut own);
@@ -164,8 +164,8 @@ impl Range {
             .enumerate()
             .all(|(at, one)| one.introduced.is_some() == (at % 2 == 0))
         {
-            starts.sort_by_key(|start| crate::search::natural_key(start));
-            ends.sort_by_key(|(_, end)| crate::search::natural_key(end));
+            starts.sort_by_key(|start| wardmesh_inventory::keys::natural_key(start));
+            ends.sort_by_key(|(_, end)| wardmesh_inventory::keys::natural_key(end));
             starts.dedup();
             ends.dedup();
         }

@@ -7,9 +7,9 @@ use wardmesh_domain::documents::FeedProduct;
 use wardmesh_domain::state::vulnerabilities::records::{
     Configuration, CveRecord, Product, ProductKind,
 };
+use wardmesh_inventory::words::{fold, has_digit, is_among};
 
 use crate::advisories::identifier::{product_name, split_key};
-use crate::advisories::words::{fold, has_digit, is_among};
 use crate::exposures::known;
 
 /// The limits of a product's hints. They rank a product and never match it, so further ones are left out.
@@ -32,7 +32,7 @@ const PROSE: &str = "a affected an api buffer certain cross-site csrf cve cwe de
 pub struct Collected(BTreeMap<String, FeedProduct>);
 
 /// The first two numbers of a version: `4.3` for `v4.3.6`.
-pub(crate) fn release(version: &str) -> Option<&str> {
+pub fn release(version: &str) -> Option<&str> {
     let version = version.trim_start_matches(|one: char| !one.is_ascii_digit());
     let digits = |text: &str| text.bytes().take_while(u8::is_ascii_digit).take(8).count();
     let major = digits(version);
@@ -91,7 +91,7 @@ impl Collected {
         self.entry(name, || proper_words(description));
     }
 
-    pub(crate) fn add_record(&mut self, record: &CveRecord) {
+    pub fn add_record(&mut self, record: &CveRecord) {
         let words = std::cell::LazyCell::new(|| proper_words(&record.summary));
         for configuration in &record.configurations {
             for product in &configuration.products {
@@ -132,7 +132,7 @@ impl Collected {
     }
 
     /// The same for a stored product, which needs no copy.
-    pub(crate) fn take(&mut self, other: FeedProduct) {
+    pub fn take(&mut self, other: FeedProduct) {
         match self.0.entry(other.name.clone()) {
             Entry::Vacant(free) if other.words.len() <= WORDS_BYTES_MAX => _ = free.insert(other),
             _ => _ = self.add(&other),

@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_common::advisory;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::advisory;
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
 use super::archive::Item;
 use super::products::Collected;
-use super::unreadable;
-use super::{CveRecord, Origin, osv, read};
+use super::{CveRecord, Origin, osv, read, unreadable};
 use crate::exposures::OTHER_FILE;
 use crate::feeds::freshness::NVD_FIRST_YEAR;
 

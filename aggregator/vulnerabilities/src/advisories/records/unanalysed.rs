@@ -5,10 +5,10 @@
 use wardmesh_domain::state::vulnerabilities::records::{
     Configuration, CveRecord, Form, Product, ProductKind,
 };
+use wardmesh_inventory::words::{has_digit, is_spelt_in, texts};
 
 use super::span;
 use crate::advisories::range::Range;
-use crate::advisories::words::{has_digit, is_spelt_in, texts};
 use crate::exposures::known;
 
 /// The versions after a system's last mention, up to the end of that sentence, if all of them are understood.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-use wardmesh_common::advisory;
+use wardmesh_domain::advisory;
 use wardmesh_domain::state::vulnerabilities::advisories::ID_BYTES_MAX;
 use wardmesh_domain::state::vulnerabilities::records::{
     Configuration, CveRecord, Form, Origin, Product, ProductKind,
@@ -50,7 +50,7 @@ fn collect(value: &Value, keys: &mut BTreeSet<String>) {
 
 /// `None` if the record's ID or products cannot be found either.
 pub(super) fn stand_in(json: &str, cause: &str) -> Option<CveRecord> {
-    let value: Value = crate::files::json(json.as_bytes()).ok()?;
+    let value: Value = wardmesh_files::json(json.as_bytes()).ok()?;
     let first = |paths: &[&str]| paths.iter().find_map(|path| value.pointer(path)?.as_str());
     let id = first(&["/cve/id", "/cveMetadata/cveId", "/id"])?.trim();
     let mut keys = BTreeSet::new();

@@ -8,6 +8,8 @@
 
 use std::collections::BTreeSet;
 
+use wardmesh_inventory::words::fold;
+
 use super::links::{Relation, add_names, watch_key};
 use super::list::PRODUCT_LIST_KEY;
 use super::ranking::{Candidate, Ground, Query, best};
@@ -15,7 +17,6 @@ use crate::advisories::company::Company;
 use crate::advisories::identifier::{product_name, split_key};
 use crate::advisories::likeness::Likeness;
 use crate::advisories::resemblance::STRONG;
-use crate::advisories::words::fold;
 use crate::exposures::assessment::Assessment;
 use crate::exposures::coverage::Gap;
 use crate::exposures::recorded::index::Naming;

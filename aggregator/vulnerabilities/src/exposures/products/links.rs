@@ -6,20 +6,20 @@ use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::documents::{Kind as _, ProductLink, decode};
 use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 use wardmesh_domain::state::vulnerabilities::advisories::Published;
 use wardmesh_domain::state::vulnerabilities::sboms::Model;
+use wardmesh_files::{Faults, Sheet, plain};
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::words::fold;
 
 use super::offers::OFFERS_MAX;
 use crate::advisories::company::Company;
 use crate::advisories::identifier::{named_key, product_name, split_product};
 use crate::advisories::records::products::NAME_BYTES_MAX;
-use crate::advisories::words::fold;
 use crate::exposures::Catalogue;
 use crate::exposures::software::{Kind, Software, device, known};
-use crate::files::{Faults, Sheet, plain};
 
 /// Products in all decisions about one model.
 const PRODUCTS_MAX: usize = 1_000;

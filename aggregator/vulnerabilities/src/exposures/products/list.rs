@@ -9,19 +9,19 @@ use std::sync::OnceLock;
 use data_encoding::HEXLOWER;
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
-use wardmesh_common::advisory::Maker;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::map::HashKey;
-use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::advisory::Maker;
 use wardmesh_domain::documents::{FeedProduct, Kind, ProductList, decode};
 use wardmesh_domain::state::resources::documents::{Change, Document};
 use wardmesh_domain::state::size_of_record;
 use wardmesh_domain::state::vulnerabilities::advisories::Published;
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::words::{fold, is_among};
 
 use crate::advisories::identifier::{product_name, split_product};
 use crate::advisories::records::products::Collected;
 use crate::advisories::resemblance::{Stem, Terms};
-use crate::advisories::words::{fold, is_among};
 use crate::exposures::Advised;
 use crate::exposures::recorded::subject::readings;
 

@@ -191,7 +191,7 @@ impl Identity<'_> {
     }
 
     /// The candidates to ask about. Empty if nothing resembles the model, or no import has brought anything since its answer.
-    pub(crate) fn asked(&self, description: &str) -> Arc<[Offer]> {
+    pub fn asked(&self, description: &str) -> Arc<[Offer]> {
         let key = (self.position, description.to_owned());
         self.assessed.assessment.asked.get(&key, || self.worth_asking(description).into())
     }
@@ -242,7 +242,7 @@ impl Identity<'_> {
     }
 
     /// Whether a link to a strong candidate may open flaws that no exposure shows yet.
-    pub(crate) fn may_hide_flaws(&self, first: &Offer) -> bool {
+    pub fn may_hide_flaws(&self, first: &Offer) -> bool {
         let assessment = &self.assessed.assessment;
         let Some((_, doubt)) = assessment.doubt_about(self.model) else { return false };
         doubt.advisories.iter().any(|at| assessment.find(*at).is_none())
@@ -250,7 +250,7 @@ impl Identity<'_> {
     }
 
     /// The known exploited flaws that its strong candidates would open.
-    pub(crate) fn exploited_in_doubt(&self) -> u32 {
+    pub fn exploited_in_doubt(&self) -> u32 {
         let doubts = self.assessed.assessment.doubt_about(self.model).into_iter();
         let advisories = doubts.flat_map(|(_, doubt)| &doubt.advisories);
         advisories

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use wardmesh_common::advisory::Maker;
+use wardmesh_domain::advisory::Maker;
+use wardmesh_inventory::words::{fold, has_digit, is_among, texts};
 
 use super::list::{Entry, List, whole_word, whole_words};
 use crate::advisories::identifier::split_product;
 use crate::advisories::records::products::release;
 use crate::advisories::resemblance::{STRONG, Terms};
 use crate::advisories::vocabulary::{GENERIC, WEAK};
-use crate::advisories::words::{fold, has_digit, is_among, texts};
 use crate::exposures::recorded::subject::{Subject, readings};
 use crate::exposures::{Catalogue, Software};
 

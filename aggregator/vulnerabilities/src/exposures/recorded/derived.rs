@@ -6,21 +6,20 @@ use wardmesh_domain::state::vulnerabilities::publications::ProductStatus;
 use wardmesh_domain::state::vulnerabilities::records::{
     Configuration, CveRecord, Form, Origin, Product, ProductKind,
 };
+use wardmesh_inventory::version::Relation;
 
 use super::evaluate::release_of;
 use crate::advisories::identifier::{Identifier, named_key};
 use crate::advisories::records::span;
 use crate::advisories::scheme::Scheme;
-use crate::advisories::version::Relation;
 use crate::exposures::Advised;
-use crate::exposures::software::windows;
+use crate::exposures::software::windows::releases_named;
 
 /// One record for each set of vulnerabilities that such entries have.
 pub(in crate::exposures) fn records(advised: &Advised) -> Vec<CveRecord> {
     let mut products = BTreeMap::<&[u32], Vec<Product>>::new();
-    for (product, details) in advised
-        .products()
-        .filter(|(one, _)| windows::releases_named(&one.vendor, &one.name).is_some())
+    for (product, details) in
+        advised.products().filter(|(one, _)| releases_named(&one.vendor, &one.name).is_some())
     {
         let bound = product.versions.trim().strip_prefix('<').filter(|rest| !rest.starts_with('='));
         products.entry(&details.vulnerabilities).or_default().push(Product {

@@ -5,17 +5,17 @@
 use wardmesh_domain::state::vulnerabilities::records::{
     Configuration, CveRecord, Form, Product, ProductKind, Span,
 };
+use wardmesh_inventory::windows::Windows;
+use wardmesh_inventory::words::{fold, is_among};
 
 use super::index::{Names, Naming};
 use crate::advisories::identifier::{Identifier, split_key};
 use crate::advisories::likeness::Likeness;
 use crate::advisories::range::Membership;
 use crate::advisories::scheme::{Scheme, is_unbounded, upstream};
-use crate::advisories::words::{fold, is_among};
-use crate::exposures::Windows;
 use crate::exposures::reach::Service;
 use crate::exposures::software::updates::Fix;
-use crate::exposures::software::windows::{self, Listed};
+use crate::exposures::software::windows::{Compared, Listed, releases_named};
 use crate::exposures::software::{Kind, Software, known};
 use crate::exposures::{Advised, Standing};
 
@@ -283,7 +283,7 @@ impl<'a> Evaluator<'a> {
     ) -> Finding<'a> {
         let platforms = configuration.platforms.iter().filter_map(|platform| {
             let (vendor, name) = split_key(&platform.key)?;
-            Some((windows::releases_named(vendor, name)?, platform))
+            Some((releases_named(vendor, name)?, platform))
         });
         let listed = platforms.clone().fold(0, |bits, (releases, _)| bits | releases);
         let own = self.software.windows;
@@ -512,9 +512,7 @@ impl<'a> Evaluator<'a> {
             return Some(found);
         };
         let is_windows = |one: &Product| {
-            split_key(&one.key)
-                .and_then(|(vendor, name)| windows::releases_named(vendor, name))
-                .is_some()
+            split_key(&one.key).and_then(|(vendor, name)| releases_named(vendor, name)).is_some()
         };
         let is_own = |one: &Product| {
             self.names.keys.contains_key(&one.key)

@@ -4,9 +4,9 @@ use std::cell::LazyCell;
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use serde::{Deserialize, Serialize};
-use wardmesh_common::advisory::Maker;
-use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::advisory::Maker;
 use wardmesh_domain::state::vulnerabilities::records::{CveRecord, Origin};
+use wardmesh_inventory::classify::Knowledge;
 
 use super::index::{WINDOWS, known_key, nameable};
 use super::subject::{Named, Subject, readings};

@@ -2,21 +2,22 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use wardmesh_common::advisory::Maker;
-use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::advisory::Maker;
 use wardmesh_domain::state::vulnerabilities::records::{
     Configuration, CveRecord, Form, Product, ProductKind,
 };
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::words::fold;
 
 use super::subject::{Named, Subject, readings};
 use crate::advisories::identifier::{Identifier, split_key};
 use crate::advisories::likeness::Likeness;
 use crate::advisories::records::unreadable;
-use crate::advisories::words::fold;
 use crate::exposures::Advised;
 use crate::exposures::products::links::watch_key;
 use crate::exposures::software::updates::{PatchLevel, Updates};
-use crate::exposures::software::{Software, known, windows};
+use crate::exposures::software::windows::releases_named;
+use crate::exposures::software::{Software, known};
 
 /// The watch-list key of all Windows releases.
 pub(super) const WINDOWS: &str = "known:Windows";
@@ -83,7 +84,7 @@ pub(super) fn nameable(configuration: &Configuration) -> impl Iterator<Item = &P
 /// The watch-list key of the catalogued software that a key names.
 pub(super) fn known_key(key: &str) -> Option<String> {
     let is_windows =
-        split_key(key).and_then(|(vendor, name)| windows::releases_named(vendor, name)).is_some();
+        split_key(key).and_then(|(vendor, name)| releases_named(vendor, name)).is_some();
     match known::of_key(key) {
         _ if is_windows => Some(WINDOWS.to_owned()),
         Some(known) if known.part_of_windows => Some(WINDOWS.to_owned()),
@@ -225,8 +226,7 @@ impl Index {
             .flatten()
             .map(|at| &self.keys[*at])
         {
-            let releases =
-                split_key(text).and_then(|(vendor, name)| windows::releases_named(vendor, name));
+            let releases = split_key(text).and_then(|(vendor, name)| releases_named(vendor, name));
             let naming = match (software.windows, releases) {
                 (Some(_), Some(releases)) => Naming::Windows(releases),
                 (Some(_), None) => Naming::PartOfWindows,

@@ -5,10 +5,11 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use wardmesh_common::advisory::Maker;
-use wardmesh_domain::classify::Knowledge;
+use wardmesh_domain::advisory::Maker;
 use wardmesh_domain::state::vulnerabilities::advisories::AdvisedProduct;
 use wardmesh_domain::state::vulnerabilities::records::{CveRecord, Form, Product, ProductKind};
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::words::{has_digit, is_among, texts};
 
 use super::subject::{Subject, readings};
 use crate::advisories::company::Company;
@@ -17,7 +18,6 @@ use crate::advisories::range::Membership;
 use crate::advisories::records::span;
 use crate::advisories::scheme::{Scheme, is_unbounded};
 use crate::advisories::vocabulary::{GENERIC, WEAK};
-use crate::advisories::words::{has_digit, is_among, texts};
 use crate::exposures::recorded::index::known_key;
 use crate::exposures::software::{Kind, Software};
 use crate::exposures::vendors::Vendor;

@@ -2,8 +2,9 @@
 
 use std::sync::OnceLock;
 
-use wardmesh_common::advisory::Maker;
-use wardmesh_domain::classify::{Knowledge, is_filler};
+use wardmesh_domain::advisory::Maker;
+use wardmesh_inventory::classify::{Knowledge, is_filler};
+use wardmesh_inventory::words::{fold, is_among, texts};
 
 use crate::advisories::company::Company;
 use crate::advisories::entry::Entry;
@@ -12,7 +13,6 @@ use crate::advisories::likeness::Likeness;
 use crate::advisories::name::{Lexicon, Name};
 use crate::advisories::resemblance::{STRONG, Terms};
 use crate::advisories::vocabulary::{GENERIC, WEAK};
-use crate::advisories::words::{fold, is_among, texts};
 use crate::exposures::installed;
 use crate::exposures::software::{Kind, Software};
 

@@ -1,10 +1,11 @@
 //! An appliance's version is that of its system: a FortiGate at 7.0.12 runs FortiOS 7.0.12.
 
+use wardmesh_inventory::words::is_spelt_in;
+
 use super::banners::version_at;
 use super::device::system;
 use super::known::{self, Known};
 use super::{Kind, Software};
-use crate::advisories::words::is_spelt_in;
 use crate::exposures::Installed;
 
 fn may_have(system: &Known, version: Option<&str>) -> bool {

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::LazyLock;
 
+use wardmesh_inventory::words::{has_digit, is_among};
+
 use super::known::{self, Known};
 use crate::advisories::identifier::Identifier;
-use crate::advisories::words::{has_digit, is_among};
 
 /// Stands for the service of an attribute that a client sends.
 pub(super) const CLIENT: &str = "client";

@@ -4,14 +4,15 @@ use std::cmp::Ordering::Equal;
 
 use wardmesh_domain::state::inventory::source::Source;
 use wardmesh_domain::state::vulnerabilities::sboms::{Component, Sbom};
+use wardmesh_inventory::version::Relation;
+use wardmesh_inventory::windows::Windows;
+use wardmesh_inventory::words::fold;
 
-use super::windows::{self, Windows};
 use super::{Kind, Software, known};
 use crate::advisories::identifier::{Identifier, split_key};
 use crate::advisories::scheme::Scheme;
-use crate::advisories::version::Relation;
-use crate::advisories::words::fold;
 use crate::exposures::Standing;
+use crate::exposures::software::windows::releases_named;
 
 /// One for each component, in the SBOM's order.
 pub(in crate::exposures) fn of_sbom(sbom: &Sbom) -> Vec<Software> {
@@ -59,11 +60,9 @@ fn read(component: &Component, maker: &str) -> Software {
         });
     let vendor = if is_reseller { "" } else { supplier.as_str() };
     let mut products = identifiers.iter().filter_map(|one| split_key(&one.package));
-    let by_cpe =
-        products.find(|(vendor, product)| windows::releases_named(vendor, product).is_some());
+    let by_cpe = products.find(|(vendor, product)| releases_named(vendor, product).is_some());
     let is_windows =
-        windows::releases_named(if vendor.is_empty() { "microsoft" } else { vendor }, name)
-            .is_some();
+        releases_named(if vendor.is_empty() { "microsoft" } else { vendor }, name).is_some();
     let described =
         format!("{name} {version} {}", by_cpe.map(|(_, product)| product).unwrap_or_default());
     if let Some(windows) =

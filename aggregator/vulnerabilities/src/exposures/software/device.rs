@@ -1,20 +1,18 @@
 //! Derives the software of a device or CMMS entry from its labels and traffic.
 
-use wardmesh_domain::classify::Knowledge;
 use wardmesh_domain::state::inventory::assets::Listed;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::source::Source;
 use wardmesh_domain::state::inventory::standing::Period;
+use wardmesh_inventory::classify::Knowledge;
+use wardmesh_inventory::windows::Windows;
+use wardmesh_inventory::words::has_digit;
 
-use super::banners::CLIENT;
-use super::banners::{self, BANNERS, full_version, version_at};
-use super::windows::Windows;
+use super::banners::{self, BANNERS, CLIENT, full_version, version_at};
 use super::{Kind, Software, appliance, known};
-use crate::advisories::words::has_digit;
-use crate::exposures::Standing;
-use crate::exposures::installed;
 use crate::exposures::reach::Service;
+use crate::exposures::{Standing, installed};
 
 const FIELDS: [Field; 4] = [Field::Vendor, Field::Model, Field::Software, Field::Platform];
 

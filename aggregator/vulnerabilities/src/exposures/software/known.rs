@@ -5,10 +5,10 @@ use std::hash::{Hash, Hasher};
 use std::sync::LazyLock;
 
 use serde::Deserialize;
+use wardmesh_inventory::words::{fold, is_among, texts};
 
 use super::Kind;
 use crate::advisories::identifier::{Identifier, split_key};
-use crate::advisories::words::{fold, is_among, texts};
 
 const SOURCE: &str = include_str!("../../../../knowledge/software.toml");
 
@@ -17,11 +17,11 @@ const ASIDES: &str = "embedded end library life of open operating project rtos s
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Known {
-    pub(crate) name: String,
-    pub(crate) vendor: String,
-    pub(crate) kind: Kind,
-    pub(crate) service: Option<String>,
+pub struct Known {
+    pub name: String,
+    pub vendor: String,
+    pub kind: Kind,
+    pub service: Option<String>,
     #[serde(default)]
     aliases: Vec<String>,
     #[serde(default)]
@@ -92,7 +92,7 @@ static INDEX: LazyLock<HashMap<String, &Known>> = LazyLock::new(|| {
     index
 });
 
-pub(crate) fn all() -> impl Iterator<Item = &'static Known> {
+pub fn all() -> impl Iterator<Item = &'static Known> {
     FILE.software.iter()
 }
 
@@ -133,7 +133,7 @@ pub(super) fn of_package(name: &str) -> Option<&'static Known> {
 }
 
 /// The product with a name, unless the vendor is another maker. An empty vendor is any.
-pub(crate) fn named(vendor: &str, name: &str) -> Option<&'static Known> {
+pub fn named(vendor: &str, name: &str) -> Option<&'static Known> {
     let words = texts(name);
     let find = |words: &[String]| {
         let (folded, maker) =
@@ -180,7 +180,7 @@ impl Known {
         !self.models.is_empty()
     }
 
-    pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
+    pub fn names(&self) -> impl Iterator<Item = &String> {
         [&self.name].into_iter().chain(&self.aliases)
     }
 

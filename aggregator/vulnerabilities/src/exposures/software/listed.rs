@@ -4,73 +4,35 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use wardmesh_domain::state::inventory::source::Source;
+use wardmesh_inventory::cmms::units::ListedVersions;
 
 use super::{Kind, Software};
 
 /// Versions that a description names.
 const NAMED_MAX: usize = 6;
 
-/// One list's version of a unit's firmware.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Claim {
-    pub version: String,
-    pub list: String,
-}
-
-/// The lists that differ about a unit's firmware.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Dispute {
-    /// As listed; empty if no list has one.
-    pub vendor: String,
-    pub model: String,
-    pub lists: BTreeSet<String>,
-    /// The version that counts, and then those that no answer has overruled.
-    pub claims: Vec<Claim>,
-}
-
-impl Dispute {
-    pub fn is_open(&self) -> bool {
-        self.claims.len() > 1
-    }
-
-    pub(crate) fn describe(&self) -> String {
-        let each =
-            self.claims.iter().map(|one| format!("the list '{}' has {}", one.list, one.version));
-        Vec::from_iter(each).join(", ")
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum ListedVersions {
-    Disputed(Arc<Dispute>),
-    /// The unit has no firmware, and may be any of its model's unjoined rows. These are their versions.
-    OfModel(Vec<String>),
-}
-
-impl ListedVersions {
-    /// Changes the software that the versions are about.
-    pub(in crate::exposures) fn apply(&self, software: &mut Software) {
-        let own = &mut software.installed.versions;
-        match self {
-            Self::Disputed(dispute)
+impl Software {
+    /// Takes in the versions that the lists suggest.
+    pub(in crate::exposures) fn take_listed(&mut self, listed: &ListedVersions) {
+        let own = &mut self.installed.versions;
+        match listed {
+            ListedVersions::Disputed(dispute)
                 if dispute.claims.iter().any(|one| own.contains(&one.version)) =>
             {
                 *own = dispute.claims.iter().map(|one| one.version.clone()).collect();
                 if dispute.is_open() {
-                    software.conflict =
+                    self.conflict =
                         own.iter().map(|one| (one.clone(), Source::INVENTORY)).collect();
-                    software.listed = Some(self.clone());
+                    self.listed = Some(listed.clone());
                 }
             }
-            Self::OfModel(_) if software.kind == Kind::Firmware && own.is_empty() => {
-                software.listed = Some(self.clone());
+            ListedVersions::OfModel(_) if self.kind == Kind::Firmware && own.is_empty() => {
+                self.listed = Some(listed.clone());
             }
             _ => {}
         }
     }
-}
 
-impl Software {
     /// The reason that a flaw of one of its versions, or of any, is only likely.
     pub(in crate::exposures) fn unconfirmed(&self, version: Option<&str>) -> Option<&'static str> {
         match self.listed.as_ref()? {

@@ -7,9 +7,8 @@ use std::time::Duration;
 
 use jiff::civil::Weekday;
 use wardmesh_common::time::Timestamp;
-
-use super::windows::{Windows, cumulative_build};
-use crate::feeds::freshness::iso_date;
+use wardmesh_inventory::local_time::iso_date;
+use wardmesh_inventory::windows::{Windows, cumulative_build};
 
 /// Fixes that take effect only with a setting or a further step, by Microsoft's advisories. Model-labelled.
 const NEED_A_SETTING: [&str; 11] = [

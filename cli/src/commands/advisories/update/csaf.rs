@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use url::Url;
-use wardmesh_analysis::advisories::records::archive::Item;
-use wardmesh_analysis::feeds::is_unrelated;
 use wardmesh_domain::state::vulnerabilities::advisories::ADVISORIES_MAX;
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;
+use wardmesh_vulnerabilities::advisories::records::archive::Item;
+use wardmesh_vulnerabilities::feeds::is_unrelated;
 
 use super::fetch::{Fetcher, Status, shown};
 use super::index::{self, Listed};

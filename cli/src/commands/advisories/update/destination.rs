@@ -5,11 +5,11 @@ use std::io::{self, Read, Seek};
 use std::path::{Path, PathBuf};
 
 use sha2::Sha512;
-use wardmesh_analysis::advisories::records::sweep::Sweep;
-use wardmesh_analysis::exposures::WatchList;
 use wardmesh_common::atomic_file::{self, ORDINARY};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;
+use wardmesh_vulnerabilities::advisories::records::sweep::Sweep;
+use wardmesh_vulnerabilities::exposures::WatchList;
 
 use crate::commands::advisories::bulk::{Importer, walk};
 use crate::commands::advisories::files;

@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 use ureq::http::Response;
 use ureq::{Agent, Body, Proxy};
 use url::Url;
-use wardmesh_analysis::files::FileError;
 use wardmesh_connectors::outbound::{Trust, is_exempt, tunnelling};
+use wardmesh_files::FileError;
 
 use crate::commands::advisories::bulk::{ARCHIVE_BYTES_MAX, to_file};
 use crate::commands::prelude::*;

@@ -3,8 +3,8 @@
 use anyhow::{Context, bail, ensure};
 use serde::Deserialize;
 use url::Url;
-use wardmesh_analysis::files::{json, text};
 use wardmesh_domain::state::vulnerabilities::advisories::ADVISORIES_MAX;
+use wardmesh_files::{json, text};
 
 use super::fetch::{Fetched, Fetcher, follow, shown};
 

@@ -9,11 +9,12 @@ use anyhow::ensure;
 use flate2::bufread::MultiGzDecoder;
 use serde::{Deserialize, Serialize};
 use sha2::Sha256;
-use wardmesh_analysis::advisories::records::time;
-use wardmesh_analysis::feeds::freshness::{NVD_FIRST_YEAR, SYNCED, last_nvd_year, year_of};
-use wardmesh_common::advisory::cve;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::advisory::cve;
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;
+use wardmesh_inventory::local_time::year_of;
+use wardmesh_vulnerabilities::advisories::records::time;
+use wardmesh_vulnerabilities::feeds::freshness::{NVD_FIRST_YEAR, SYNCED, last_nvd_year};
 
 use super::fetch::Status;
 use super::sync::{Outages, Run};

@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Cursor;
 
-use wardmesh_analysis::advisories::records::osv::{ECOSYSTEMS, ecosystem};
-use wardmesh_analysis::advisories::records::{read, time};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;
+use wardmesh_vulnerabilities::advisories::records::osv::{ECOSYSTEMS, ecosystem};
+use wardmesh_vulnerabilities::advisories::records::{read, time};
 
 use super::fetch::Status;
 use super::sync::{Outages, Run};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::ensure;
 use serde::{Deserialize, Serialize};
 use url::Url;
-use wardmesh_analysis::recalls::{self, Page};
+use wardmesh_vulnerabilities::recalls::{self, Page};
 
 use super::fetch::Fetched;
 use super::sync::Run;

@@ -9,11 +9,11 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use url::Url;
-use wardmesh_analysis::advisories::records::sweep::Sweep;
-use wardmesh_analysis::feeds;
-use wardmesh_common::advisory::Document;
 use wardmesh_common::time::Timestamp;
+use wardmesh_domain::advisory::Document;
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;
+use wardmesh_vulnerabilities::advisories::records::sweep::Sweep;
+use wardmesh_vulnerabilities::feeds;
 
 use super::destination::Destination;
 use super::fetch::{Fetched, Fetcher, Status, Validators, shown};

@@ -1,9 +1,9 @@
 //! Commands as bytes: frozen, whole, and nothing but them.
 
 use wardmesh_common::id::{DeviceId, TenantId};
-use wardmesh_common::mud::Allowed;
 
 use super::*;
+use crate::mud::Allowed;
 use crate::state::detection::alerts::{Alert, AlertKey, Alerts};
 use crate::state::detection::findings::{Severity, Triage};
 use crate::state::detection::hunts::{NewSearch, SearchReport};

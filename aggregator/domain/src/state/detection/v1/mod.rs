@@ -4,9 +4,9 @@ pub mod firsts;
 pub mod hunts;
 pub mod incidents;
 
-use wardmesh_common::advisory::Maker;
 use wardmesh_common::time::Timestamp;
 
+use crate::advisory::Maker;
 use crate::state::inventory::devices::Device;
 use crate::state::inventory::evidence::{Field, best_observed};
 

@@ -24,7 +24,7 @@ pub struct Fact {
     pub last_seen: Timestamp,
     pub(crate) sightings: u32,
     /// The sensor of the earliest event.
-    pub(crate) sensor: SensorId,
+    pub sensor: SensorId,
 }
 
 impl Fact {
@@ -37,7 +37,7 @@ impl Fact {
     }
 
     /// Whether the aggregator has recorded it, and no sensor.
-    pub(crate) fn is_tie(&self) -> bool {
+    pub fn is_tie(&self) -> bool {
         self.key().starts_with(TIES)
     }
 

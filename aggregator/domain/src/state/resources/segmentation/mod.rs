@@ -4,7 +4,7 @@
 //! definition ─► revision ─► simulation ─► rollout at each site
 //! ```
 //!
-//! `apply` stores them and guards the order simulate, approve, confirm. `wardmesh_analysis::segmentation` evaluates them.
+//! `apply` stores them and guards the order simulate, approve, confirm. `wardmesh_segmentation` evaluates them.
 
 mod change;
 mod definition;

@@ -3,9 +3,9 @@
 use std::net::IpAddr;
 
 use wardmesh_common::id::{DeviceId, MintedId};
-use wardmesh_common::mud::Allowed;
 
 use super::*;
+use crate::mud::Allowed;
 use crate::state::actor::Actor;
 use crate::state::intents::Intent;
 use crate::state::inventory::evidence::Field;

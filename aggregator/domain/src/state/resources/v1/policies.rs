@@ -1,9 +1,9 @@
 //! Policies of apply version 1, which name services but no peers. One that is set again moves to `segmentation`.
 
 use wardmesh_common::id::TenantId;
-use wardmesh_common::mud::Allowed;
 use wardmesh_common::time::Timestamp;
 
+use crate::mud::Allowed;
 use crate::state::State;
 use crate::state::actor::{Actor, Handler, Scope};
 use crate::state::inventory::devices::{Device, ServiceSeen};
