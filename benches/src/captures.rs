@@ -5,8 +5,8 @@ use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use wardmesh_cli::simulate::Scenario;
 use wardmesh_sensor::capture::{CaptureFile, LinkType};
+use wardmesh_simulator::Scenario;
 
 /// Ethernet, by its LINKTYPE number.
 const ETHERNET: u32 = 1;

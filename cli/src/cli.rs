@@ -8,18 +8,26 @@ use std::process::ExitCode;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::access::note;
-use crate::commands::{
-    activity, advisories, audit, certs, cluster, connectors, contacts, credentials, debug,
-    detection, devices, doctor, drills, events, exceptions, exposures, fields, findings, flows,
-    groups, guides, hunts, lists, login, look_alikes, manual, networks, overview, packs, people,
-    policies, product_links, questions, recalls, remote_access, report, risks, sboms, scans,
-    sensors, sinks, sites, snapshot, status, tokens, top, undo, utilisation, views, work,
+use crate::commands::access::{audit, credentials, login, people};
+use crate::commands::detection::{
+    drills, events, exceptions, findings, guides, hunts, remote_access, settings,
 };
-#[cfg(feature = "sensor")]
-use crate::commands::{analyze, demo, serve};
+use crate::commands::inventory::{
+    devices, fields, flows, look_alikes, networks, packs, questions, utilisation,
+};
+use crate::commands::segmentation::{groups, policies};
+use crate::commands::system::{
+    certs, cluster, connectors, contacts, debug, doctor, sensors, sinks, sites, snapshot, status,
+    tokens, top,
+};
+use crate::commands::vulnerabilities::{
+    advisories, exposures, product_links, recalls, risks, sboms, scans,
+};
+use crate::commands::work::{activity, items, overview, report, undo, views};
+use crate::commands::{lists, manual};
 use crate::failure::{Exit, Failure};
 #[cfg(feature = "sensor")]
-use crate::simulate;
+use crate::local::{analyze, demo, serve};
 
 /// Discover connected medical devices, rank their risk and detect attacks
 #[derive(Debug, Parser)]
@@ -64,7 +72,7 @@ pub(crate) enum Command {
     /// List, set and undo the answers that name fleets of like devices
     LookAlikes(look_alikes::Args),
     /// Show which attacks the sensors can see, and set the learning period
-    Detection(detection::Args),
+    Detection(settings::Args),
     /// List, add and end exceptions: maintenance windows, scanners and expected behaviours
     Exceptions(exceptions::Args),
     /// Attach SBOMs and VEX to models, so that components are matched too
@@ -89,7 +97,7 @@ pub(crate) enum Command {
     /// Sync with an inventory, a ticket system or a threat feed
     Connectors(connectors::Args),
     /// Assign updates, recalls and responses, and follow them device by device
-    Work(work::Args),
+    Work(items::Args),
     /// List who changed which finding, device, work item or policy
     Activity(activity::Args),
     /// Invite people, set their roles and teams, and disable them
@@ -172,7 +180,7 @@ pub(crate) enum Command {
         wardmesh simulate -o centre.pcap --group centre\n  \
         wardmesh simulate -o large.pcap --devices 500 --minutes 60 --rate 10")]
     #[cfg(feature = "sensor")]
-    Simulate(simulate::Args),
+    Simulate(wardmesh_simulator::Args),
     /// Create certificate authorities (CAs) and TLS certificates for a cluster
     Certs(certs::Args),
     /// Validate or print an aggregator node's configuration
@@ -210,7 +218,7 @@ impl Command {
         let done = match self {
             #[cfg(feature = "sensor")]
             Self::Analyze(args) => analyze::run(&args, out),
-            Self::Detection(args) => detection::run(&args, out),
+            Self::Detection(args) => settings::run(&args, out),
             Self::Exceptions(args) => exceptions::run(&args, out),
             Self::Overview(args) => overview::run(&args, out),
             Self::Groups(args) => groups::run(&args, out),
@@ -227,7 +235,7 @@ impl Command {
             Self::Utilisation(args) => utilisation::fleets(&args, out),
             Self::Impact(args) => utilisation::impact(&args, out),
             Self::Connectors(args) => connectors::run(&args, out),
-            Self::Work(args) => work::run(&args, out),
+            Self::Work(args) => items::run(&args, out),
             Self::Activity(args) => activity::run(&args, out),
             Self::People(args) => people::run(&args, out),
             Self::Login(args) => login::run(&args, out),
@@ -269,7 +277,7 @@ impl Command {
             #[cfg(feature = "sensor")]
             Self::Demo(args) => demo::run(&args),
             #[cfg(feature = "sensor")]
-            Self::Simulate(args) => simulate::run(&args).map_err(Failure::from),
+            Self::Simulate(args) => wardmesh_simulator::run(&args).map_err(Failure::from),
             #[cfg(feature = "sensor")]
             Self::Sensor(command) => return Ok(wardmesh_sensor::cli::run(command)),
             Self::Node(command) => return Ok(wardmesh_node::cli::run(command)),

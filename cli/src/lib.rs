@@ -11,7 +11,7 @@
 pub mod access;
 pub mod api;
 pub mod cli;
-mod commands;
+pub mod commands;
 pub mod failure;
 mod feeds;
 mod help;
@@ -22,14 +22,8 @@ pub mod output;
 mod progress;
 mod resolve;
 mod retry;
-pub mod simulate;
 mod table_import;
 #[cfg(test)]
 mod testing;
 
 pub use cli::run;
-pub use commands::{
-    advisories, audit, certs, cluster, credentials, debug, demo, devices, doctor, events,
-    exposures, findings, flows, hunts, manual, packs, policies, sensors, sites, snapshot, status,
-    tokens, top,
-};

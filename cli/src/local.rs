@@ -18,11 +18,16 @@ use wardmesh_common::id::{SensorId, TenantId};
 use wardmesh_common::tls::Principal;
 use wardmesh_common::tls::authority::Authority;
 
+#[cfg(feature = "sensor")]
+pub(crate) mod analyze;
 mod child;
+pub mod demo;
 mod enrolment;
 mod files;
 mod nodes;
 pub mod ports;
+#[cfg(feature = "sensor")]
+pub(crate) mod serve;
 
 pub use child::Child;
 pub(crate) use files::write_private;

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use wardmesh_cli::advisories::files::documents;
+use wardmesh_cli::commands::vulnerabilities::advisories::files::documents;
 use wardmesh_domain::advisory::Document;
 use wardmesh_vulnerabilities::{advisories, feeds};
 

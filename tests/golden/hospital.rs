@@ -7,7 +7,7 @@ use serde_json::Value;
 use tokio::runtime::Runtime;
 use ureq::http::Request;
 use wardmesh_api::http::LocalApi;
-use wardmesh_cli::advisories::files::documents;
+use wardmesh_cli::commands::vulnerabilities::advisories::files::documents;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::command::Action;
 

@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use serde_json::Value;
-use wardmesh_cli::simulate;
 use wardmesh_common::event::json;
 use wardmesh_common::time::Timestamp;
 use wardmesh_sensor::capture::CaptureFile;
@@ -24,7 +23,7 @@ pub(crate) type Capture = tempfile::NamedTempFile;
 /// Writes frames to a capture.
 pub(crate) fn capture(frames: impl IntoIterator<Item = (Timestamp, Vec<u8>)>) -> Capture {
     let mut file = Capture::new().unwrap();
-    simulate::save(frames, &mut BufWriter::new(&mut file)).unwrap();
+    wardmesh_simulator::save(frames, &mut BufWriter::new(&mut file)).unwrap();
     file
 }
 

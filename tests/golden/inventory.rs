@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 use std::fs;
 
-use wardmesh_cli::advisories::files::documents;
+use wardmesh_cli::commands::vulnerabilities::advisories::files::documents;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::net::MacAddress;
 use wardmesh_domain::state::intents::Intent;

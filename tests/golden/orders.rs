@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use wardmesh_cli::simulate::Scenario;
 use wardmesh_common::event::Event;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::random::SplitMix64;
@@ -11,6 +10,7 @@ use wardmesh_common::testkit::sized;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_sensor::capture::LinkType;
+use wardmesh_simulator::Scenario;
 
 use crate::agreed::{Agreed, read};
 

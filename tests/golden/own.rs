@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 use serde_json::{Value, json};
-use wardmesh_cli::simulate::Scenario;
 use wardmesh_common::net::MacAddress;
+use wardmesh_simulator::Scenario;
 
 use crate::inspected::{Capture, attributes, capture, committed, events, run, text};
 

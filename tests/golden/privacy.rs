@@ -7,8 +7,8 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use wardmesh_cli::simulate::Scenario;
 use wardmesh_common::time::Timestamp;
+use wardmesh_simulator::Scenario;
 
 use crate::inspected::{attributes, capture, events, say, shared_captures};
 

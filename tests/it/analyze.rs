@@ -10,11 +10,11 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde_json::{Value, json};
 use tokio::runtime::{Builder, Runtime};
-use wardmesh_cli::simulate::Scenario;
 use wardmesh_common::clock;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::deviations::LATENESS;
 use wardmesh_node::aggregator::Aggregator;
+use wardmesh_simulator::Scenario;
 
 use crate::harness::{PROGRAM, World, drained, left_out, scenario, wait_until};
 

@@ -6,8 +6,8 @@ use std::process::Command;
 
 use serde_json::Value;
 use wardmesh_cli::local::Child;
-use wardmesh_cli::simulate::{Episode, View, save_as};
 use wardmesh_common::testkit::sized;
+use wardmesh_simulator::{Episode, View, save_as};
 
 use crate::harness::volume::on_a_network;
 use crate::harness::{PROGRAM, Site, World, scenario, wait_until};

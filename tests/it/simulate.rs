@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use wardmesh_cli::simulate::{Frames, Scenario, View, save};
+use wardmesh_simulator::{Frames, Scenario, View, save};
 
 use crate::harness::PROGRAM;
 

@@ -7,7 +7,6 @@
 use std::fs;
 use std::path::Path;
 
-use wardmesh_cli::simulate::Scenario;
 use wardmesh_common::event::Event;
 use wardmesh_common::id::SensorId;
 use wardmesh_common::time::Timestamp;
@@ -17,6 +16,7 @@ use wardmesh_sensor::capture::{Frame, LinkType};
 use wardmesh_sensor::dissect::DISSECTORS;
 use wardmesh_sensor::flow::{HashKey, Limits};
 use wardmesh_sensor::pipeline::Pipeline;
+use wardmesh_simulator::Scenario;
 
 use crate::inspected::{say, shared_captures};
 use crate::mutated::captures;

@@ -20,7 +20,7 @@ use wardmesh_domain::state::effects::AppliedBatch;
 use wardmesh_domain::state::receipt::{BatchReceipt, Receipt};
 use wardmesh_node::ingest::{Ingest, Live, Registry, session};
 use wardmesh_node::replica::{Replica, Rows};
-use wardmesh_query::metrics::Metrics;
+use wardmesh_query::system::metrics::Metrics;
 use wardmesh_raft::consensus::{Compaction, Consensus, Parts, Settings, Timing};
 use wardmesh_raft::log_store::{LogStore, end_process};
 use wardmesh_raft::network::Peers;

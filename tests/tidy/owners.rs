@@ -33,7 +33,7 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("jsonwebtoken", &["aggregator/query/src/access"]),
     ("argon2", &["aggregator/query/src/access"]),
     ("totp_rs", &["aggregator/query/src/access"]),
-    ("age", &["cli/src/commands/snapshot"]),
+    ("age", &["cli/src/commands/system/snapshot"]),
     ("pulldown_cmark", &["aggregator/console/src/manual"]),
     ("landlock", &["sensor/src/confine"]),
     ("seccompiler", &["sensor/src/confine"]),
@@ -86,7 +86,7 @@ pub(crate) fn unseen_faults(source: &Source) -> Vec<String> {
 const RAW_EVIDENCE: &[&str] = &[
     "aggregator/domain/src/",
     "aggregator/detection/src/behaviours/impersonation.rs",
-    "aggregator/api/src/routes/devices/view.rs",
+    "aggregator/api/src/routes/inventory/devices/view.rs",
 ];
 
 /// Reads of a device's evidence that include what another system has caused.
@@ -116,7 +116,10 @@ pub(crate) fn unsafe_faults(source: &Source) -> Vec<String> {
 #[test]
 fn a_route_past_the_view_is_a_fault() {
     let text = "fn f(api: &Api) { api\n    .backend\n    .state().devices() }";
-    assert_eq!(unseen_faults(&Source::of("aggregator/api/src/routes/sites.rs", text)).len(), 1);
+    assert_eq!(
+        unseen_faults(&Source::of("aggregator/api/src/routes/system/sites.rs", text)).len(),
+        1
+    );
     assert_eq!(unseen_faults(&Source::of("aggregator/query/src/view.rs", text)).len(), 0);
 }
 
@@ -124,7 +127,7 @@ fn a_route_past_the_view_is_a_fault() {
 fn raw_evidence_elsewhere_is_a_fault() {
     let faults =
         |path| raw_evidence_faults(&Source::of(path, "device\n    .evidence.iter()")).len();
-    assert_eq!(faults("aggregator/query/src/work/progress.rs"), 1);
+    assert_eq!(faults("aggregator/query/src/work/items/progress.rs"), 1);
     assert_eq!(faults("aggregator/inventory/src/profiling/input.rs"), 0);
 }
 

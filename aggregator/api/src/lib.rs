@@ -27,7 +27,7 @@ pub use shared::NodeApi;
 
 use http::layers::{REQUESTS_MAX, RequestIds};
 use query::backend::{self, Backend};
-use query::{QueryApi, access, metrics};
+use query::{QueryApi, access};
 
 /// The state of every route: the node's queries, and the transport's own limits and records.
 #[derive(Clone)]

@@ -12,9 +12,12 @@ use crate::Api;
 use crate::access::principal::Principal;
 use crate::backend::Backend;
 use crate::http::{self, LocalApi};
+use crate::query::QueryApi;
 use crate::query::requester::Requester;
+use crate::query::system::connectors;
 use crate::query::upkeep::Upkeep;
-use crate::query::{QueryApi, connectors, follow_up, risk_trend};
+use crate::query::vulnerabilities::risk_trend;
+use crate::query::work::follow_up;
 
 /// The API of one node. Its jobs are boxed, so that a calling crate does not compile them again.
 #[derive(Clone)]

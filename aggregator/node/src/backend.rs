@@ -30,7 +30,7 @@ use wardmesh_query::backend::{
     Founded, Freshness, InitError, InitRequest, Member, MemberChange, MemberChanged, MemberStatus,
     ProposeError, ReadError, Reading,
 };
-use wardmesh_query::metrics::Metrics;
+use wardmesh_query::system::metrics::Metrics;
 use wardmesh_raft::clock::OFF_MAX;
 use wardmesh_raft::consensus::{self, Consensus, Status};
 use wardmesh_raft::proposer::Unavailable;

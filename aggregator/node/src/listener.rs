@@ -15,7 +15,7 @@ use quinn::{Endpoint, IdleTimeout, Incoming, ServerConfig, TransportConfig, VarI
 use wardmesh_common::tls::keeper::Keeper;
 use wardmesh_common::tls::{ENROL_ALPN, TlsError};
 use wardmesh_common::{clock, link};
-use wardmesh_query::metrics::{Handshake, Metrics};
+use wardmesh_query::system::metrics::{Handshake, Metrics};
 
 use crate::ingest::enrolment::Registrar;
 use crate::ingest::session;

@@ -27,7 +27,7 @@ use wardmesh_domain::state::{Feature, State};
 use wardmesh_inventory::device_journal::DeviceJournal;
 use wardmesh_inventory::profiling::Library;
 use wardmesh_query::backend::{Pins, renewed};
-use wardmesh_query::metrics::Metrics;
+use wardmesh_query::system::metrics::Metrics;
 use wardmesh_raft::consensus::History;
 use wardmesh_raft::log_store::LogStore;
 use wardmesh_raft::rpc::{HistoryFile, HistoryName};

@@ -16,7 +16,7 @@ use wardmesh_vulnerabilities::advisories::resemblance::Terms;
 use wardmesh_vulnerabilities::advisories::scheme::Scheme;
 use wardmesh_vulnerabilities::{advisories, feeds, recalls, sbom};
 
-use super::device_search::{DEVICES, Order};
+use super::inventory::device_search::{DEVICES, Order};
 use super::lists::language::{Cell, Context};
 
 /// CSV and workbooks, as equipment, subnet, lease, port, link and MAC registry lists.

@@ -48,87 +48,35 @@
 //! ```
 //! use wardmesh_query::{ErrorKind, device_filter};
 //!
-//! let Err(error) = device_filter::stored("vendr=Acme") else { unreachable!() };
+//! let Err(error) = inventory::device_filter::stored("vendr=Acme") else { unreachable!() };
 //! assert_eq!(error.kind, ErrorKind::UnknownParameter);
 //! assert_eq!(error.hint.as_deref(), Some("Did you mean 'vendor'?"));
 //! ```
 
 pub mod access;
-pub mod accounts;
-pub mod activity;
-pub mod approvals;
-mod assessment;
 pub mod backend;
 pub mod budget;
-mod catalogue;
-mod change_digest;
-pub mod confirmations;
-pub mod connections;
-pub mod connectors;
-pub mod consent;
 pub mod consistency;
-pub mod data_gaps;
-pub mod denials;
 pub mod derived;
-pub mod device_filter;
-pub mod device_row;
-pub mod device_search;
-pub mod equipment_import;
+pub mod detection;
 mod error;
-pub mod events;
-mod exposures;
-pub mod faults;
-pub mod figures;
-pub mod finding_summaries;
-pub mod follow_up;
 pub mod format;
 #[cfg(any(test, feature = "testkit"))]
 pub mod fuzzing;
-pub mod history;
-pub mod hunts;
-pub mod impact;
-pub mod in_effect;
-mod inventory;
-pub mod invitations;
-pub mod known;
+pub mod inventory;
 pub mod lists;
 pub mod long_reads;
-pub mod look_alikes;
-mod machine_settings;
-pub mod metrics;
-pub mod models;
-pub mod networks;
 pub mod parameters;
-pub mod patches;
-pub mod people;
-pub mod policy_changes;
-pub mod products;
 pub mod propose;
-pub mod questions;
 pub mod requester;
-pub mod risk_trend;
-pub mod rollouts;
-pub mod rule_exports;
-pub mod rule_uses;
-pub mod saved_views;
-pub mod scan_import;
-pub mod search;
-pub mod secret_review;
 pub mod segmentation;
-pub mod simulations;
-mod single_sign_on;
-pub mod site_health;
-pub mod summary;
+pub mod system;
 pub mod table;
 #[cfg(any(test, feature = "testkit"))]
 pub mod testkit;
-pub mod tickets;
-pub mod traffic;
-pub mod units;
 pub mod upkeep;
-pub mod uses;
-pub mod utilisation;
 pub mod view;
+pub mod vulnerabilities;
 pub mod work;
 
 use std::any::Any;
@@ -147,10 +95,10 @@ use wardmesh_inventory::profiling::Library;
 pub use error::{Error, ErrorKind, Fault};
 
 use access::SignInSettings;
+use access::denials::Refusals;
 use backend::Backend;
 use budget::Budget;
 use consistency::WAITING_MAX;
-use denials::Refusals;
 use derived::Derived;
 use upkeep::Upkeep;
 
@@ -174,9 +122,9 @@ pub struct QueryApi {
     library: Arc<Library>,
     hunts: Arc<Semaphore>,
     pub sign_in: Arc<SignInSettings>,
-    pub known: Arc<known::Known>,
+    pub known: Arc<access::known::Known>,
     refusals: Arc<Refusals>,
-    guard: Arc<accounts::Guard>,
+    guard: Arc<access::accounts::Guard>,
     /// The earliest time at which waiting scan results are joined again.
     next_scan_join: Arc<parking_lot::Mutex<Option<std::time::Instant>>>,
 }

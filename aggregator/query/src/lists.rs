@@ -12,11 +12,12 @@ use futures::future::BoxFuture;
 use wardmesh_common::wording::counted;
 use wardmesh_domain::state::detection::views::Listing;
 
-use crate::device_search::{DEVICES, Filter, Search};
+use crate::inventory::device_filter;
+use crate::inventory::device_search::{DEVICES, Filter, Search};
 use crate::lists::language::Schema;
 use crate::requester::Requester;
 use crate::view::Pinned;
-use crate::{Error, QueryApi, aside, device_filter};
+use crate::{Error, QueryApi, aside};
 
 mod answer;
 mod connections;

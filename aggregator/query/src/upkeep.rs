@@ -12,7 +12,7 @@ use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::resources::packs::StoredPack;
 
 use super::aside;
-use super::finding_summaries::RENEWED_AFTER;
+use super::detection::finding_summaries::RENEWED_AFTER;
 use super::requester::Requester;
 use crate::QueryApi;
 use crate::access::principal::Principal;

@@ -1,8 +1,8 @@
 //! The openings of SMB, WinRM, RDP, VNC, SSH and proxy sessions, which administrators and attackers both use.
 
-use super::hospital::Host;
-use super::tcp::{End, Tcp};
-use super::wire::Script;
+use crate::hospital::Host;
+use crate::tcp::{End, Tcp};
+use crate::wire::Script;
 
 type Ends<'a> = (&'a Host, &'a Host);
 

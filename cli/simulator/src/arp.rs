@@ -4,8 +4,8 @@ use std::net::Ipv4Addr;
 
 use wardmesh_common::net::MacAddress;
 
-use super::hospital::Host;
-use super::wire::Script;
+use crate::hospital::Host;
+use crate::wire::Script;
 
 pub(super) const ETHERTYPE: u16 = 0x0806;
 const REQUEST: u8 = 1;

@@ -1,11 +1,11 @@
 //! ASTM: an analyser uploads a result to the record system, in frames of CLSI LIS01-A2 with records of
 //! LIS02-A2, each acknowledged. The patient is a canary.
 
-use super::hospital::{Device, Hospital};
-use super::patient;
-use super::role::Role;
-use super::tcp::{End, Tcp};
-use super::wire::Script;
+use crate::hospital::{Device, Hospital};
+use crate::patient;
+use crate::role::Role;
+use crate::tcp::{End, Tcp};
+use crate::wire::Script;
 
 /// The port that this hospital's laboratory interface was given; there is no registered one.
 const PORT: u16 = 15_200;

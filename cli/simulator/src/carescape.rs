@@ -1,8 +1,8 @@
 //! CARESCAPE (Unity) monitoring network: the discovery that a monitor broadcasts, with its address, its
 //! place, and the patient's name, which is a canary like the room.
 
-use super::hospital::{Device, Host};
-use super::wire::Script;
+use crate::hospital::{Device, Host};
+use crate::wire::Script;
 
 const PORT: u16 = 7_000;
 /// Care unit and room, in sixteen bytes.

@@ -5,9 +5,9 @@
 
 use std::net::Ipv4Addr;
 
-use super::hospital::{Device, Hospital, Host, Layout};
-use super::role::Role;
-use super::wire::Script;
+use crate::hospital::{Device, Hospital, Host, Layout};
+use crate::role::Role;
+use crate::wire::Script;
 
 const CLIENT: u16 = 68;
 const SERVER: u16 = 67;

@@ -2,11 +2,11 @@
 //!
 //! What travels inside P-DATA is in `dimse`.
 
-use super::dimse;
-use super::hospital::{Device, Hospital};
-use super::role::Role;
-use super::tcp::{End, Tcp};
-use super::wire::Script;
+use crate::dimse;
+use crate::hospital::{Device, Hospital};
+use crate::role::Role;
+use crate::tcp::{End, Tcp};
+use crate::wire::Script;
 
 const APPLICATION_CONTEXT: &str = "1.2.840.10008.3.1.1.1";
 const EXPLICIT_LITTLE: &str = "1.2.840.10008.1.2.1";

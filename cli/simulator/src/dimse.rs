@@ -2,9 +2,9 @@
 //!
 //! Commands are implicit, data sets explicit little endian. Patient fields hold canaries only.
 
-use super::hospital::Device;
-use super::patient;
-use super::role::Role;
+use crate::hospital::Device;
+use crate::patient;
+use crate::role::Role;
 
 /// Control byte of a command's last fragment (PS3.8 annex E.2).
 pub(super) const COMMAND: u8 = 3;

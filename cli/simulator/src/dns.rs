@@ -2,9 +2,9 @@
 
 use std::net::Ipv4Addr;
 
-use super::hospital::{Device, Hospital};
-use super::role::Role;
-use super::wire::Script;
+use crate::hospital::{Device, Hospital};
+use crate::role::Role;
+use crate::wire::Script;
 
 /// The UDP port of DNS.
 const PORT: u16 = 53;

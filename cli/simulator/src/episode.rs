@@ -5,15 +5,15 @@ use std::net::Ipv4Addr;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 
-use super::fleets::Fleet;
-use super::hospital::{Device, Hospital, Host};
-use super::intruder::merged;
-use super::rng::Rng;
-use super::role::Role;
-use super::subnets::Subnet;
-use super::tcp::{Tcp, syn};
-use super::wire::Script;
-use super::{
+use crate::fleets::Fleet;
+use crate::hospital::{Device, Hospital, Host};
+use crate::intruder::merged;
+use crate::rng::Rng;
+use crate::role::Role;
+use crate::subnets::Subnet;
+use crate::tcp::{Tcp, syn};
+use crate::wire::Script;
+use crate::{
     Frames, Scenario, Traffic, View, administration, arp, dhcp, dicom, hl7, internet, intrusion,
     ordinary_it, tls,
 };

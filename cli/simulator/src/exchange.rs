@@ -7,12 +7,12 @@ use std::net::Ipv4Addr;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 
-use super::arp;
-use super::hospital::{DEVICES_MIN, Device, Hospital, Host, Layout};
-use super::rng::Rng;
-use super::role::Role;
-use super::tcp::{End, Tcp};
-use super::wire::Script;
+use crate::arp;
+use crate::hospital::{DEVICES_MIN, Device, Hospital, Host, Layout};
+use crate::rng::Rng;
+use crate::role::Role;
+use crate::tcp::{End, Tcp};
+use crate::wire::Script;
 
 /// Conversations one after the other.
 pub struct Exchange {

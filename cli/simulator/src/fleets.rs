@@ -3,11 +3,11 @@
 //! A unit shows the MAC address of a radio module or mainboard, a common DHCP request, and one
 //! connection to its fleet's server. Proportions, ports and intervals are invented.
 
-use super::hospital::{Device, Hospital, Layout};
-use super::tcp::{End, Tcp};
-use super::tls::{self, Client, HTTPS};
-use super::wire::Script;
-use super::{Scenario, SimulatedDevice};
+use crate::hospital::{Device, Hospital, Layout};
+use crate::tcp::{End, Tcp};
+use crate::tls::{self, Client, HTTPS};
+use crate::wire::Script;
+use crate::{Scenario, SimulatedDevice};
 
 /// The most devices of a site with fleets, which add three for every two to the same address plan.
 pub(super) const DEVICES_MAX: u32 = 24_000;
@@ -99,7 +99,7 @@ fn opaque(script: &mut Script<'_>, length: usize) -> Vec<u8> {
 }
 
 impl Scenario {
-    /// The devices that [`Episode::Fleets`](super::Episode::Fleets) adds to the [roster](Self::roster).
+    /// The devices that [`Episode::Fleets`](crate::Episode::Fleets) adds to the [roster](Self::roster).
     /// A unit's name, such as `bed-3`, appears in no frame.
     #[must_use]
     pub fn fleets(&self) -> Vec<SimulatedDevice> {

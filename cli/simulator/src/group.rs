@@ -19,19 +19,19 @@ use std::collections::BTreeMap;
 
 use wardmesh_common::time::Timestamp;
 
-pub(crate) use demo::DemoGroup;
+pub use demo::DemoGroup;
 pub use sensor::{Overlap, Sensor};
 pub(super) use sites::DEVICES_MIN;
 pub use sites::Site;
 pub use truth::{Conversation, Endpoint, GroupHost, Volume};
 
-use super::hospital::Device;
-use super::intruder::merged;
-use super::ordinary_it::MINUTE;
-use super::rng::{Rng, text_key};
-use super::subnets::Subnet;
-use super::wire::Script;
-use super::{Scenario, Traffic, episode, intrusion};
+use crate::hospital::Device;
+use crate::intruder::merged;
+use crate::ordinary_it::MINUTE;
+use crate::rng::{Rng, text_key};
+use crate::subnets::Subnet;
+use crate::wire::Script;
+use crate::{Scenario, Traffic, episode, intrusion};
 use sites::Sites;
 
 /// The name of the group in host names and HL7 messages.

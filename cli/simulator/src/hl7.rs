@@ -4,11 +4,11 @@
 
 use wardmesh_common::time::Timestamp;
 
-use super::hospital::{Device, Hospital, Layout};
-use super::patient;
-use super::role::Role;
-use super::tcp::{End, Tcp};
-use super::wire::Script;
+use crate::hospital::{Device, Hospital, Layout};
+use crate::patient;
+use crate::role::Role;
+use crate::tcp::{End, Tcp};
+use crate::wire::Script;
 
 /// The TCP port of MLLP.
 const PORT: u16 = 2575;

@@ -10,11 +10,11 @@ use std::sync::Arc;
 
 use wardmesh_common::net::MacAddress;
 
-use super::fleets::Fleet;
-use super::rng::{Rng, text_key};
-use super::role::{PHILIPS_MONITORING, Profile, Role};
-use super::subnets::{Allocator, Subnet, USUAL_NETWORK};
-use super::visitors::visitors;
+use crate::fleets::Fleet;
+use crate::rng::{Rng, text_key};
+use crate::role::{PHILIPS_MONITORING, Profile, Role};
+use crate::subnets::{Allocator, Subnet, USUAL_NETWORK};
+use crate::visitors::visitors;
 
 /// The servers, in the order of their addresses 10.20.0.1 and up; then one device each of the other
 /// roles. What a site has beyond these follows [`GROWTH`].

@@ -1,9 +1,9 @@
 //! HTTP/1.1 in the clear (RFC 9112): a pump reports to its server, a PC reads a page.
 
-use super::hospital::{Device, Host};
-use super::patient;
-use super::tcp::{End, Tcp};
-use super::wire::Script;
+use crate::hospital::{Device, Host};
+use crate::patient;
+use crate::tcp::{End, Tcp};
+use crate::wire::Script;
 
 /// The TCP port of HTTP.
 pub(super) const PORT: u16 = 80;

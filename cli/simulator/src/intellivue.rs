@@ -4,10 +4,10 @@
 //! Bed label and demographics are canaries in plain text, where the guide has UTF-16, so that a search finds
 //! them.
 
-use super::hospital::{Device, Hospital, Host};
-use super::patient;
-use super::role::Role;
-use super::wire::Script;
+use crate::hospital::{Device, Hospital, Host};
+use crate::patient;
+use crate::role::Role;
+use crate::wire::Script;
 
 /// Where monitors announce themselves, and where they export data.
 const INDICATION: u16 = 24_005;

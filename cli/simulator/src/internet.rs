@@ -1,10 +1,10 @@
 //! HTTPS connections to internet servers, each after a DNS look-up.
 
-use super::dns;
-use super::hospital::{Device, Hospital};
-use super::rng::Rng;
-use super::tls::{self, Client, HTTPS};
-use super::wire::Script;
+use crate::dns;
+use crate::hospital::{Device, Hospital};
+use crate::rng::Rng;
+use crate::tls::{self, Client, HTTPS};
+use crate::wire::Script;
 
 /// Servers that one web page is loaded from.
 const SERVERS_PER_PAGE: usize = 4;

@@ -6,13 +6,13 @@ use std::net::Ipv4Addr;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 
-use super::hospital::{Hospital, Host, Layout};
-use super::rng::Rng;
-use super::role::Role;
-use super::subnets::Subnet;
-use super::tcp::syn;
-use super::wire::Script;
-use super::{Frames, Scenario, Traffic, View};
+use crate::hospital::{Hospital, Host, Layout};
+use crate::rng::Rng;
+use crate::role::Role;
+use crate::subnets::Subnet;
+use crate::tcp::syn;
+use crate::wire::Script;
+use crate::{Frames, Scenario, Traffic, View};
 
 /// SMB, which worms have gone from host to host by.
 const PORT: u16 = 445;

@@ -1,13 +1,13 @@
 //! A ransomware intrusion in two parts, one for each of two sites. Both use the same command server.
 
-use super::hospital::{Device, Hospital, Host};
-use super::ordinary_it::{MINUTE, Server};
-use super::role::Role;
-use super::subnets::Subnet;
-use super::tcp::syn;
-use super::tls::Client;
-use super::wire::{Script, addresses};
-use super::{administration, internet, kerberos};
+use crate::hospital::{Device, Hospital, Host};
+use crate::ordinary_it::{MINUTE, Server};
+use crate::role::Role;
+use crate::subnets::Subnet;
+use crate::tcp::syn;
+use crate::tls::Client;
+use crate::wire::{Script, addresses};
+use crate::{administration, internet, kerberos};
 
 /// The time from the start until the wards of the second site fall silent.
 pub(super) const IMPACT: u64 = 120 * MINUTE;

@@ -1,7 +1,7 @@
 //! A Kerberos logon over UDP (RFC 4120), with random bytes in place of the encrypted parts.
 
-use super::hospital::Host;
-use super::wire::Script;
+use crate::hospital::Host;
+use crate::wire::Script;
 
 const PORT: u16 = 88;
 const REALM: &str = "HOSPITAL.EXAMPLE";

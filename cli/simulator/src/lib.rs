@@ -55,7 +55,7 @@ use wardmesh_common::time::Timestamp;
 
 pub use episode::Episode;
 pub use exchange::Exchange;
-pub(crate) use group::DemoGroup;
+pub use group::DemoGroup;
 pub use group::{Conversation, Endpoint, Group, GroupHost, Overlap, Sensor, Site, Volume};
 pub use tcp::End;
 pub use traffic::Traffic;

@@ -2,9 +2,9 @@
 
 use wardmesh_common::net::MacAddress;
 
-use super::hospital::{Device, Hospital};
-use super::role::Role;
-use super::wire::Script;
+use crate::hospital::{Device, Hospital};
+use crate::role::Role;
+use crate::wire::Script;
 
 const ETHERTYPE: u16 = 0x88cc;
 /// The nearest bridge: not forwarded.

@@ -4,10 +4,10 @@ use std::net::Ipv4Addr;
 
 use wardmesh_common::net::MacAddress;
 
-use super::dns::{A, INTERNET, Record, message, name_bytes};
-use super::hospital::{Device, Host};
-use super::role::Role;
-use super::wire::Script;
+use crate::dns::{A, INTERNET, Record, message, name_bytes};
+use crate::hospital::{Device, Host};
+use crate::role::Role;
+use crate::wire::Script;
 
 const PORT: u16 = 5353;
 const GROUP: Host = Host {

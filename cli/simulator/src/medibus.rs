@@ -1,10 +1,10 @@
 //! MEDIBUS (Dräger RS 232 MEDIBUS Protocol Definition 90 28 258) through a ventilator's converter from RS-232
 //! to Ethernet: the central station asks what the device is and for its settings.
 
-use super::hospital::{Device, Hospital};
-use super::role::Role;
-use super::tcp::{End, Tcp};
-use super::wire::Script;
+use crate::hospital::{Device, Hospital};
+use crate::role::Role;
+use crate::tcp::{End, Tcp};
+use crate::wire::Script;
 
 /// Where Lantronix converters serve their serial line.
 const PORT: u16 = 10_001;

@@ -6,14 +6,14 @@ use std::ops::Range;
 
 use wardmesh_common::time::Timestamp;
 
-use super::episode::{INTEL, VMWARE, extra};
-use super::hospital::{Device, Hospital, Host};
-use super::rng::{Rng, fnv, text_key};
-use super::role::{PHILIPS_MONITORING, Role};
-use super::subnets::Subnet;
-use super::tls::{self, Client, HTTPS};
-use super::wire::Script;
-use super::{administration, arp, dns, hl7, kerberos};
+use crate::episode::{INTEL, VMWARE, extra};
+use crate::hospital::{Device, Hospital, Host};
+use crate::rng::{Rng, fnv, text_key};
+use crate::role::{PHILIPS_MONITORING, Role};
+use crate::subnets::Subnet;
+use crate::tls::{self, Client, HTTPS};
+use crate::wire::Script;
+use crate::{administration, arp, dns, hl7, kerberos};
 
 pub(super) const MINUTE: u64 = 60_000_000_000;
 const HOUR: u64 = 60 * MINUTE;

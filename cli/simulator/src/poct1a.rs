@@ -3,11 +3,11 @@
 
 use wardmesh_common::time::Timestamp;
 
-use super::hospital::{Device, Hospital};
-use super::patient;
-use super::role::Role;
-use super::tcp::{End, Tcp};
-use super::wire::Script;
+use crate::hospital::{Device, Hospital};
+use crate::patient;
+use crate::role::Role;
+use crate::tcp::{End, Tcp};
+use crate::wire::Script;
 
 /// The port that this hospital's data manager was given; there is no registered one.
 const PORT: u16 = 15_300;

@@ -3,7 +3,7 @@
 //! OUIs are registered ones (IEEE) of makers of such devices; product names, models and versions
 //! are invented and claim nothing about a maker's products.
 
-use super::fleets::Fleet;
+use crate::fleets::Fleet;
 
 /// What a device does in the hospital.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

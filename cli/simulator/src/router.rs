@@ -8,11 +8,11 @@ use std::time::Duration;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 
-use super::arp;
-use super::hospital::Hospital;
-use super::role::Role;
-use super::subnets::Subnet;
-use super::wire::{IPV4, edit_ipv4, ethertype};
+use crate::arp;
+use crate::hospital::Hospital;
+use crate::role::Role;
+use crate::subnets::Subnet;
+use crate::wire::{IPV4, edit_ipv4, ethertype};
 
 /// Forwarding delay. It is shorter than any host's response time, so each VLAN stays causal.
 const LATENCY: Duration = Duration::from_micros(5);

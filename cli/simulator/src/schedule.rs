@@ -3,14 +3,14 @@
 //! An activity is one short conversation; its chance is keyed by device, activity and occurrence,
 //! so that no conversation depends on another.
 
-use super::fleets::Fleet;
-use super::hospital::{Device, Hospital, Layout};
-use super::role::Role;
-use super::tls::HTTPS;
-use super::wire::Script;
-use super::{
+use crate::fleets::Fleet;
+use crate::hospital::{Device, Hospital, Layout};
+use crate::role::Role;
+use crate::tls::{self, HTTPS};
+use crate::wire::Script;
+use crate::{
     arp, astm, carescape, dhcp, dicom, dns, hl7, http, intellivue, internet, lldp, mdns, medibus,
-    poct1a, tls,
+    poct1a,
 };
 
 /// No conversation takes longer, nanoseconds; a device begins none so shortly before it leaves.

@@ -4,7 +4,7 @@
 
 use std::net::Ipv4Addr;
 
-use super::role::Role;
+use crate::role::Role;
 
 /// Hosts in one subnet, numbered from 2. A department with more gets another subnet.
 const HOSTS_MAX: u8 = 250;

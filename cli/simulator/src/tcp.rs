@@ -3,8 +3,8 @@
 //! Handshake, segments of at most one MSS, an acknowledgement at least every second segment, an
 //! orderly close. No loss: captures with faults are another test's matter.
 
-use super::hospital::Host;
-use super::wire::{Script, TCP, transport_checksum};
+use crate::hospital::Host;
+use crate::wire::{Script, TCP, transport_checksum};
 
 /// Payload bytes a segment: Ethernet's 1,500 less two headers of 20.
 const MSS: usize = 1_460;

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::process::Command;
 
-use super::*;
+use crate::*;
 
 mod fleets;
 mod group;

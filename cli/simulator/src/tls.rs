@@ -4,10 +4,10 @@
 //! Sessions of 1.2 are always resumed, since a full handshake would need a certificate in the
 //! clear.
 
-use super::hospital::Host;
-use super::rng::Rng;
-use super::tcp::{End, Tcp};
-use super::wire::Script;
+use crate::hospital::Host;
+use crate::rng::Rng;
+use crate::tcp::{End, Tcp};
+use crate::wire::Script;
 
 /// The TCP port of HTTPS.
 pub(super) const HTTPS: u16 = 443;

@@ -9,11 +9,11 @@ use std::collections::BinaryHeap;
 
 use wardmesh_common::time::Timestamp;
 
-use super::hospital::{Device, Hospital, Layout};
-use super::rng::Rng;
-use super::schedule::{CONVERSATION_MAX, Plan, plans, play};
-use super::wire::Script;
-use super::{Counts, Scenario};
+use crate::hospital::{Device, Hospital, Layout};
+use crate::rng::Rng;
+use crate::schedule::{CONVERSATION_MAX, Plan, plans, play};
+use crate::wire::Script;
+use crate::{Counts, Scenario};
 
 const SECOND: u64 = 1_000_000_000;
 /// Devices begin within so many nanoseconds, lest all of them ask for a lease at once.

@@ -2,11 +2,11 @@
 
 use wardmesh_common::net::MacAddress;
 
-use super::hospital::{Hospital, Host};
-use super::rng::Rng;
-use super::role::Role;
-use super::subnets::Subnet;
-use super::wire::Script;
+use crate::hospital::{Hospital, Host};
+use crate::rng::Rng;
+use crate::role::Role;
+use crate::subnets::Subnet;
+use crate::wire::Script;
 
 /// IANA protocol number of GRE.
 const GRE: u8 = 47;

@@ -6,13 +6,13 @@ use std::net::Ipv4Addr;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 
-use super::Scenario;
-use super::hospital::{Device, Hospital, Layout};
-use super::rng::fnv;
-use super::router::{Leg, Router};
-use super::subnets::Subnet;
-use super::tunnel::Tunnel;
-use super::wire::{edit_ipv4, tagged};
+use crate::Scenario;
+use crate::hospital::{Device, Hospital, Layout};
+use crate::rng::fnv;
+use crate::router::{Leg, Router};
+use crate::subnets::Subnet;
+use crate::tunnel::Tunnel;
+use crate::wire::{edit_ipv4, tagged};
 
 /// Ethernet frames in order of time.
 pub type Frames = Box<dyn Iterator<Item = (Timestamp, Vec<u8>)> + Send>;

@@ -9,7 +9,7 @@
 
 use wardmesh_common::net::MacAddress;
 
-use super::role::Role;
+use crate::role::Role;
 
 /// One row of the table.
 pub(super) struct Visitor {

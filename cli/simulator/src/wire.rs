@@ -6,9 +6,9 @@ use std::net::Ipv4Addr;
 
 use wardmesh_common::net::MacAddress;
 
-use super::hospital::{Device, Host};
-use super::rng::Rng;
-use super::subnets::Subnet;
+use crate::hospital::{Device, Host};
+use crate::rng::Rng;
+use crate::subnets::Subnet;
 
 /// The shortest Ethernet frame without its check sequence, bytes (IEEE 802.3 section 4A.4.2).
 const FRAME_MIN: usize = 60;

@@ -1,7 +1,8 @@
 //! `wardmesh list`, and the `--filter` of the other commands.
 
+use crate::commands::detection::findings;
+use crate::commands::inventory::devices;
 use crate::commands::prelude::*;
-use crate::commands::{devices, findings};
 use crate::list;
 use crate::output::summary::items;
 
@@ -143,8 +144,11 @@ pub(crate) fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
             out,
         );
     }
-    let saved =
-        args.view.as_ref().map(|name| super::views::list_query(&client, name, kind)).transpose()?;
+    let saved = args
+        .view
+        .as_ref()
+        .map(|name| super::work::views::list_query(&client, name, kind))
+        .transpose()?;
     let zone = args.tz.clone().or_else(|| own_zone().filter(|_| saved.is_none()));
     let mut query = list::query([
         ("query", &saved),
@@ -168,7 +172,7 @@ fn export_devices(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
         return Err(Failure::Usage(rule.to_owned()));
     }
     let mut export = match &args.view {
-        Some(name) => super::views::device_flags(&args.access.client(), name)?,
+        Some(name) => super::work::views::device_flags(&args.access.client(), name)?,
         None => {
             // Equipment lists keep no history.
             let seen = if args.at.is_some() { "true" } else { "any" };

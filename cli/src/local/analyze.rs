@@ -13,9 +13,9 @@ use wardmesh_domain::state::sensing::sensors::Sensor;
 use wardmesh_node::offline::Offline;
 use wardmesh_sensor::reader::random_key;
 
-use crate::commands::advisories;
 use crate::commands::prelude::*;
-use crate::commands::report::ReportFile;
+use crate::commands::vulnerabilities::advisories;
+use crate::commands::work::report::ReportFile;
 
 mod baseline;
 mod ingest;

@@ -10,11 +10,11 @@ use std::time::{Duration, Instant};
 
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::{clock, shutdown, telemetry};
+use wardmesh_simulator::{DemoGroup, Site};
 
 use crate::api::Client;
 use crate::commands::prelude::*;
 use crate::local::{Child, Mesh, Plan, SensorFiles, ensure_running};
-use crate::simulate::{self, DemoGroup, Site};
 
 mod contacts;
 mod feeds;
@@ -199,7 +199,7 @@ fn save_capture(
     frames: impl Iterator<Item = (Timestamp, Vec<u8>)>,
     stopped: &AtomicBool,
 ) -> anyhow::Result<()> {
-    simulate::save_as(path, frames.take_while(|_| !stopped.load(Ordering::Acquire)))?;
+    wardmesh_simulator::save_as(path, frames.take_while(|_| !stopped.load(Ordering::Acquire)))?;
     ensure_running(stopped)
 }
 

@@ -18,8 +18,8 @@ use wardmesh_node::aggregator::{Aggregator, Served};
 use wardmesh_node::config::Config;
 use wardmesh_node::replica::Replica;
 
-use crate::commands::advisories::Update;
 use crate::commands::prelude::*;
+use crate::commands::vulnerabilities::advisories::Update;
 
 mod addresses;
 mod backup_folder;
@@ -88,7 +88,7 @@ pub(crate) struct Args {
     /// Tell remote sensors and nodes to connect to this DNS name or IP address
     ///
     /// The default is the listen address, or the host name if that is 0.0.0.0 or [::].
-    #[arg(long, value_name = "HOST", value_parser = crate::commands::certs::parse_host)]
+    #[arg(long, value_name = "HOST", value_parser = crate::commands::system::certs::parse_host)]
     advertise: Option<String>,
     /// Accept sensors on this UDP and TCP port; remembered for later starts
     ///

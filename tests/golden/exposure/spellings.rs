@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sha2::{Digest, Sha256};
-use wardmesh_cli::advisories::files::documents;
+use wardmesh_cli::commands::vulnerabilities::advisories::files::documents;
 
 use super::*;
 use crate::inspected::say;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use wardmesh_cli::simulate::End;
 use wardmesh_common::event::Event;
+use wardmesh_simulator::End;
 use wardmesh_tests::draw::Draw;
 
 use super::cluster::Cluster;

@@ -3,9 +3,9 @@
 use std::net::{IpAddr, Ipv6Addr};
 use std::time::Duration;
 
-use wardmesh_cli::simulate::End;
 use wardmesh_common::event::Event;
 use wardmesh_common::testkit::sized;
+use wardmesh_simulator::End;
 use wardmesh_tests::draw::Draw;
 
 use super::cluster::Cluster;

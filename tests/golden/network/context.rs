@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use wardmesh_cli::simulate::{Episode, Scenario, View};
 use wardmesh_common::event::{Attribute, Event, EventKind};
+use wardmesh_simulator::{Episode, Scenario, View};
 
 use super::cluster::Cluster;
 use super::hospital::Hospital;

@@ -1,7 +1,7 @@
 //! Devices that describe themselves, from their packets to the inventory.
 
 use serde_json::json;
-use wardmesh_cli::simulate::End;
+use wardmesh_simulator::End;
 
 use super::cluster::Cluster;
 use super::field::events;

@@ -1,8 +1,8 @@
 //! An analyst sees whom a device talks to, and a network engineer which groups talk, in one request each.
 
 use serde_json::Value;
-use wardmesh_cli::simulate::{Scenario, View};
 use wardmesh_common::event::{Event, EventKind};
+use wardmesh_simulator::{Scenario, View};
 
 use super::cluster::{Cluster, Sensor};
 use crate::inspected::capture;

@@ -1,8 +1,8 @@
 //! Fourteen days of three routed hospitals, with and without attacks.
 
 use serde_json::json;
-use wardmesh_cli::simulate::Episode::*;
-use wardmesh_cli::simulate::{Scenario, View};
+use wardmesh_simulator::Episode::*;
+use wardmesh_simulator::{Scenario, View};
 
 use super::cluster::Cluster;
 use super::hospital::Hospital;

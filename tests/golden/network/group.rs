@@ -6,12 +6,12 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use wardmesh_cli::simulate::{self, Group, Overlap, Sensor, Site};
 use wardmesh_common::event::{Counter, Event, EventKind, Party};
 use wardmesh_common::id::TenantId;
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::testkit::{self, Dice};
+use wardmesh_simulator::{Group, Overlap, Sensor, Site};
 
 use super::cluster::{self, Cluster};
 
@@ -24,7 +24,7 @@ type Captures = Vec<(&'static str, Vec<Event>)>;
 pub(super) fn captures(group: &Group) -> Captures {
     let read = |sensor: Sensor| {
         let file = tempfile::NamedTempFile::new().unwrap();
-        simulate::save_as(file.path(), group.capture(sensor)).unwrap();
+        wardmesh_simulator::save_as(file.path(), group.capture(sensor)).unwrap();
         (sensor.site().name(), cluster::Sensor::Current.read(file.path()))
     };
     group.sensors().into_iter().map(read).collect()

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use wardmesh_cli::simulate::Group;
 use wardmesh_common::event::Party;
 use wardmesh_domain::state::testkit;
+use wardmesh_simulator::Group;
 
 use super::cluster::Cluster;
 use super::group::{START, captures};

@@ -4,8 +4,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde_json::json;
-use wardmesh_cli::simulate::Episode::{self, *};
-use wardmesh_cli::simulate::{Scenario, View};
 use wardmesh_common::id::SensorId;
 use wardmesh_common::map::HashKey;
 use wardmesh_common::time::Timestamp;
@@ -13,6 +11,9 @@ use wardmesh_sensor::capture::{Frame, LinkType};
 use wardmesh_sensor::dissect::DISSECTORS;
 use wardmesh_sensor::flow::Limits;
 use wardmesh_sensor::pipeline::Pipeline;
+use wardmesh_simulator::Episode;
+use wardmesh_simulator::Episode::*;
+use wardmesh_simulator::{Scenario, View};
 
 use super::cluster::Cluster;
 

@@ -1,7 +1,7 @@
 //! One row for each physical device, whatever its addresses, ports and gateways. The expected results are model-labelled.
 
 use serde_json::{Value, json};
-use wardmesh_cli::simulate::End;
+use wardmesh_simulator::End;
 
 use super::cluster::Cluster;
 use super::field::events;

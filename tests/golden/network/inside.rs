@@ -1,11 +1,11 @@
 //! Addresses outside a site's networks are peers, never devices, and every rule agrees on which they are.
 
-use wardmesh_cli::simulate::End::{Client, Server};
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::inventory::networks::{Network, NetworkChange};
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_simulator::End::{Client, Server};
 
 use super::cluster::Cluster;
 use super::traffic::{CLIENT, Traffic};

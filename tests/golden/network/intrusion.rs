@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use wardmesh_cli::simulate::Episode::{
+use wardmesh_simulator::Episode::{
     self, Fleets, Intrusion, IntrusionSpreads, OrdinaryIt, PumpTakeover,
 };
-use wardmesh_cli::simulate::{Scenario, View};
+use wardmesh_simulator::{Scenario, View};
 
 use super::cluster::Cluster;
 use super::hospital::Hospital;

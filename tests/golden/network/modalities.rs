@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use wardmesh_cli::simulate::End;
 use wardmesh_common::event::Event;
+use wardmesh_simulator::End;
 
 use super::cluster::Cluster;
 use super::traffic::{CLIENT, Traffic};

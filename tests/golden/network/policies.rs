@@ -4,9 +4,9 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use wardmesh_cli::simulate::{End, Exchange};
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
+use wardmesh_simulator::{End, Exchange};
 
 use super::cluster::{Cluster, Sensor};
 use crate::inspected::capture;

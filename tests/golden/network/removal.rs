@@ -4,11 +4,11 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use wardmesh_cli::simulate::End;
 use wardmesh_common::event::Event;
 use wardmesh_common::map::HashKey;
 use wardmesh_domain::state::State;
 use wardmesh_node::offline::Offline;
+use wardmesh_simulator::End;
 
 use super::cluster::{Cluster, NOW};
 use super::traffic::{CLIENT, Traffic};

@@ -4,10 +4,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::json;
-use wardmesh_cli::simulate::{Episode, Scenario, View};
 use wardmesh_common::event::Event;
 use wardmesh_common::time::Timestamp;
 use wardmesh_sensor::capture::CaptureFile;
+use wardmesh_simulator::{Episode, Scenario, View};
 
 use super::cluster::{Cluster, Sensor};
 use super::field::events;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use serde_json::Value;
-use wardmesh_cli::simulate::{Episode, Scenario, View};
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_sensor::pipeline::Settings;
+use wardmesh_simulator::{Episode, Scenario, View};
 
 use super::cluster::{Cluster, Sensor};
 use crate::inspected::capture;

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use wardmesh_cli::simulate::End;
 use wardmesh_common::event::{Attribute, Event, EventKind, Peer};
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
@@ -13,6 +12,7 @@ use wardmesh_domain::correlate::Spell;
 use wardmesh_domain::state::detection::hunts::{NewSearch, Options, SearchReport};
 use wardmesh_domain::state::detection::indicator_hits::IndicatorHit;
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_simulator::End;
 use wardmesh_store::{EventPage, StoredEvent};
 
 use super::cluster::{Cluster, NOW};

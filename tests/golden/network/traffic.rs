@@ -1,10 +1,11 @@
 //! Builds small captures and reads them with a sensor.
 
 use std::time::Duration;
-use wardmesh_cli::simulate::{End, Exchange};
+
 use wardmesh_common::event::Event;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
+use wardmesh_simulator::{End, Exchange};
 
 use super::cluster::Sensor;
 use crate::inspected::capture;

@@ -4,11 +4,11 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use wardmesh_cli::simulate::{End, Exchange};
 use wardmesh_common::event::Event;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
 use wardmesh_sensor::pipeline::Settings;
+use wardmesh_simulator::{End, Exchange};
 
 use super::cluster::{Cluster, Sensor};
 use super::traffic::PCD_01;

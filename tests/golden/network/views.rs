@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_cli::simulate::{Scenario, View};
 use wardmesh_common::event::Event;
 use wardmesh_common::random::SplitMix64;
 use wardmesh_common::testkit::sized;
+use wardmesh_simulator::{Scenario, View};
 
 use super::cluster::{Cluster, Inventory, Sensor};
 use crate::inspected::capture;

@@ -4,7 +4,6 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use wardmesh_cli::simulate::{End, Exchange};
 use wardmesh_common::id::SensorId;
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::time::Timestamp;
@@ -13,6 +12,7 @@ use wardmesh_domain::state::detection::changes::Changed;
 use wardmesh_domain::state::detection::notices::Notice;
 use wardmesh_domain::state::detection::work::{Progress, Tracked, Unit, WorkItem};
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_simulator::{End, Exchange};
 
 use super::cluster::{Cluster, Sensor};
 use super::traffic::PCD_01;

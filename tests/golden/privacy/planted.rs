@@ -3,8 +3,8 @@
 //!
 //! Names of hosts and applications are no patient's and are told.
 
-use wardmesh_cli::simulate::{End, Exchange};
 use wardmesh_common::time::Timestamp;
+use wardmesh_simulator::{End, Exchange};
 
 use End::{Client, Server};
 

@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use wardmesh_cli::api::Query;
 use wardmesh_cli::local::{Child, Mesh, Plan, SensorFiles};
-use wardmesh_cli::simulate::Scenario;
 use wardmesh_common::id::SensorId;
 use wardmesh_common::testkit::sized;
+use wardmesh_simulator::Scenario;
 
 mod feed;
 pub(crate) mod firewall;

@@ -9,7 +9,7 @@ use std::sync::atomic::AtomicBool;
 
 use anyhow::Context;
 use wardmesh_cli::local::{Child, Mesh, SensorFiles};
-use wardmesh_cli::simulate::Scenario;
+use wardmesh_simulator::Scenario;
 
 use super::{Claim, Plan, Rig};
 use crate::book::Book;

@@ -124,7 +124,7 @@ def services_lead_to_ports(case):
 
 
 def ports_and_probes_are_the_binarys(case):
-    routes = set(re.findall(r'GET "(/[a-z]+)"', (ROOT / "aggregator/api/src/routes/probes.rs").read_text()))
+    routes = set(re.findall(r'GET "(/[a-z]+)"', (ROOT / "aggregator/api/src/routes/system/probes.rs").read_text()))
     config = tomllib.loads(case.config())
     for thing in case.kind("StatefulSet"):
         container = thing["spec"]["template"]["spec"]["containers"][0]

@@ -7,8 +7,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use axum::extract::{ConnectInfo, MatchedPath, Request, State};
-use axum::http::Method;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use sha2::{Digest, Sha256};
@@ -24,10 +23,9 @@ use super::problem::{Problem, kinds};
 use super::session::CSRF_HEADER;
 use super::{basic, no_method};
 use crate::Api;
-use crate::access::principal::Principal;
-use crate::access::principal::Proof;
+use crate::access::known::Notice;
+use crate::access::principal::{Principal, Proof};
 use crate::query::access::rights::{Rights, Shown};
-use crate::query::known::Notice;
 
 /// How exactly it is remembered when a token was used last: each time would be a write for each read.
 const USED_WITHIN: Duration = Duration::from_hours(1);

@@ -8,12 +8,12 @@ use wardmesh_domain::state::inventory::evidence::{Criticality, Lifecycle};
 use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::resources::credentials::Role;
 use wardmesh_domain::state::vulnerabilities::device_dispositions::Remedy;
-use wardmesh_query::device_search::Attribute;
+use wardmesh_query::inventory::device_search::Attribute;
 use wardmesh_vulnerabilities::exposures::Standing;
 
 use crate::backend::Consistency;
-use crate::query::device_filter;
-use crate::query::site_health::STATES;
+use crate::query::inventory::device_filter;
+use crate::query::system::site_health::STATES;
 
 macro_rules! choices {
     ($($name:ident = $words:expr $(, default $default:expr)?;)*) => {$(
@@ -68,8 +68,8 @@ choices! {
     Assessments = device_filter::ASSESSMENTS;
     Groupings = ["software"];
     RecordFilters = ["current", "stored", "none"];
-    SeenFilters = crate::query::device_filter::SEEN;
-    ServiceStates = crate::query::device_filter::SERVICE_STATES;
+    SeenFilters = crate::query::inventory::device_filter::SEEN;
+    ServiceStates = crate::query::inventory::device_filter::SERVICE_STATES;
     Lifecycles = Lifecycle::ALL.iter().map(|one| one.as_str());
     // The first stage, `discovered`, is the absence of a label.
     LifecycleLabels = Lifecycles::words().split_off(1);
@@ -84,7 +84,7 @@ choices! {
     StreamFormats = formats(SinkType::Syslog).iter().map(|one| one.as_str()), default "json";
     Teams = wardmesh_domain::state::resources::contacts::Team::ALL.iter().map(|one| one.as_str());
     AddressUses = wardmesh_inventory::uses::Use::ALL.iter().map(|one| one.as_str());
-    QuestionKinds = wardmesh_query::questions::KINDS.into_iter();
+    QuestionKinds = wardmesh_query::inventory::questions::KINDS.into_iter();
     FleetAxes = ["model", "site", "class"].into_iter();
     Verdicts = wardmesh_domain::state::detection::handling::Verdict::ALL.iter().map(|one| one.as_str());
     Listings = wardmesh_domain::state::detection::views::Listing::ALL.iter().map(|one| one.as_str());

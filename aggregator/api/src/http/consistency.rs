@@ -19,7 +19,7 @@ use crate::query::consistency::{RETRY, WAIT_DEFAULT, WAITING_MAX, heard};
 use crate::query::format::{millis, time};
 use crate::query::parameters::Parameters;
 use crate::query::requester::Oldest;
-use crate::query::site_health::{Now, partial_sites};
+use crate::query::system::site_health::{Now, partial_sites};
 use crate::query::view::View;
 
 pub(super) const APPLIED_INDEX: HeaderName = HeaderName::from_static("wardmesh-applied-index");

@@ -56,8 +56,8 @@ pub use startup::router as waiting_router;
 use crate::access::principal::Principal;
 use crate::backend::Backend;
 use crate::query::Error;
-use crate::query::saved_views::{Rendered, Renderer};
-use crate::query::segmentation::refusal;
+use crate::query::segmentation::policies::refusal;
+use crate::query::work::saved_views::{Rendered, Renderer};
 use crate::{Api, routes};
 use problem::{Problem, kinds};
 
@@ -105,7 +105,7 @@ impl Renderer for Api {
 }
 
 pub(crate) fn probe_router(api: Api) -> Router {
-    let routes = operation::router(routes::probes::OPERATIONS.rows());
+    let routes = operation::router(routes::system::probes::OPERATIONS.rows());
     enclosed(fallen_back(routes).layer(from_fn(auth::without_name)), api)
 }
 

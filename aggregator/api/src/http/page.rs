@@ -10,7 +10,7 @@ use axum::response::Response;
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use serde::Serialize;
 use wardmesh_common::time::Timestamp;
-use wardmesh_query::device_search::Filter;
+use wardmesh_query::inventory::device_search::Filter;
 
 use super::consistency::Fresh;
 use super::coverage::CoverageView;
@@ -20,11 +20,11 @@ use crate::Api;
 use crate::access::principal::Principal;
 use crate::backend::Consistency;
 use crate::http::openapi::{IntoParams, ToSchema};
-use crate::query::data_gaps::PeriodWithoutData;
-use crate::query::device_filter;
-use crate::query::history::MissingPeriod;
+use crate::query::detection::history::MissingPeriod;
+use crate::query::inventory::device_filter;
 use crate::query::parameters::Parameters;
 use crate::query::requester::Requester;
+use crate::query::system::data_gaps::PeriodWithoutData;
 use crate::query::view::View;
 
 /// Items of a page where the request names no number.

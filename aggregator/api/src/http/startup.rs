@@ -8,9 +8,9 @@ use axum::http::{HeaderValue, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use wardmesh_common::space::{Space, WAIT_POLL};
+use wardmesh_query::system::metrics::{Metrics, VolumeGauges};
 
 use super::problem::{Problem, kinds};
-use crate::metrics::{Metrics, VolumeGauges};
 
 /// Probes, and the same refusal for all else.
 pub fn router(space: Arc<Space>) -> Router {

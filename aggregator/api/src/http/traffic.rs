@@ -9,9 +9,9 @@ use crate::http::openapi::IntoParams;
 use crate::http::page::{Meta, Paging, Taken};
 use crate::http::problem::Problem;
 use crate::query::Error;
-use crate::query::data_gaps::PeriodWithoutData;
 use crate::query::format::time_of;
-use crate::query::traffic::rebuilding;
+use crate::query::inventory::traffic::rebuilding;
+use crate::query::system::data_gaps::PeriodWithoutData;
 use crate::query::view::View;
 
 #[derive(IntoParams)]

@@ -5,7 +5,7 @@ use wardmesh_domain::state::detection::views::Listing;
 use wardmesh_query::lists::language::Type;
 use wardmesh_vulnerabilities::exposures::Selection;
 
-use super::findings::FindingView;
+use super::detection::findings::FindingView;
 use crate::http::openapi::IntoParams;
 use crate::http::page::{Meta, Page};
 use crate::query::lists::{
@@ -241,7 +241,9 @@ async fn with_coverage(
     let api = api.clone();
     let principal = asked.principal.clone();
     Ok(aside(move || {
-        meta.covering(super::exposures::coverage(&api, &principal, &survey, &selection))
+        meta.covering(super::vulnerabilities::exposures::coverage(
+            &api, &principal, &survey, &selection,
+        ))
     })
     .await?)
 }

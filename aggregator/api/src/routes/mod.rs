@@ -15,121 +15,72 @@
 
 use crate::http::operation::Operations;
 
-mod access;
-mod account;
-mod activity;
-mod advisories;
-mod audit;
-mod backup;
-mod capacity;
-mod captures;
-mod changes;
-mod cluster;
-pub(crate) mod connectors;
-mod contacts;
-mod credentials;
-mod detection;
-pub(crate) mod devices;
-mod drills;
-mod events;
-mod exceptions;
-mod exposures;
-mod faults;
-mod feeds;
-mod figures;
-mod findings;
-mod flows;
-mod groups;
-mod guides;
-mod hunts;
+pub(crate) mod access;
+pub(crate) mod detection;
+pub(crate) mod inventory;
 mod lists;
-mod look_alikes;
-mod members;
-mod models;
-mod networks;
-mod packs;
-mod people;
-mod policies;
 mod prelude;
-pub(crate) mod probes;
-mod questions;
-mod recalls;
-mod registry;
-mod remote_access;
-mod risks;
-mod sboms;
-mod scans;
-mod sensors;
-mod sessions;
-mod setup;
-mod sinks;
-mod sites;
-mod stix;
-mod stream;
-mod suppressions;
-mod tokens;
-mod totals;
-mod utilisation;
-mod version;
-pub(crate) mod views;
-mod work;
+pub(crate) mod segmentation;
+pub(crate) mod system;
+pub(crate) mod vulnerabilities;
+pub(crate) mod work;
 
 pub(crate) static RESOURCES: &[Operations] = &[
-    sites::OPERATIONS,
-    contacts::OPERATIONS,
-    networks::OPERATIONS,
-    sensors::OPERATIONS,
-    tokens::OPERATIONS,
-    devices::OPERATIONS,
-    totals::OPERATIONS,
-    utilisation::OPERATIONS,
-    risks::OPERATIONS,
-    figures::OPERATIONS,
-    registry::OPERATIONS,
-    packs::OPERATIONS,
-    events::OPERATIONS,
-    flows::OPERATIONS,
-    remote_access::OPERATIONS,
-    findings::OPERATIONS,
-    capacity::OPERATIONS,
-    suppressions::OPERATIONS,
-    detection::OPERATIONS,
-    exceptions::OPERATIONS,
-    hunts::OPERATIONS,
+    system::sites::OPERATIONS,
+    system::contacts::OPERATIONS,
+    inventory::networks::OPERATIONS,
+    system::sensors::OPERATIONS,
+    system::tokens::OPERATIONS,
+    inventory::devices::OPERATIONS,
+    inventory::totals::OPERATIONS,
+    inventory::utilisation::OPERATIONS,
+    vulnerabilities::risks::OPERATIONS,
+    work::figures::OPERATIONS,
+    inventory::registry::OPERATIONS,
+    inventory::packs::OPERATIONS,
+    detection::events::OPERATIONS,
+    inventory::flows::OPERATIONS,
+    detection::remote_access::OPERATIONS,
+    detection::findings::OPERATIONS,
+    system::capacity::OPERATIONS,
+    detection::suppressions::OPERATIONS,
+    detection::settings::OPERATIONS,
+    detection::exceptions::OPERATIONS,
+    detection::hunts::OPERATIONS,
     lists::OPERATIONS,
-    policies::OPERATIONS,
-    groups::OPERATIONS,
-    guides::OPERATIONS,
-    drills::OPERATIONS,
-    faults::OPERATIONS,
-    feeds::OPERATIONS,
-    stix::OPERATIONS,
-    stream::OPERATIONS,
-    sinks::OPERATIONS,
-    connectors::OPERATIONS,
-    work::OPERATIONS,
-    views::OPERATIONS,
-    changes::OPERATIONS,
-    activity::OPERATIONS,
-    captures::OPERATIONS,
-    setup::OPERATIONS,
-    models::OPERATIONS,
-    advisories::OPERATIONS,
-    exposures::OPERATIONS,
-    sboms::OPERATIONS,
-    scans::OPERATIONS,
-    questions::OPERATIONS,
-    look_alikes::OPERATIONS,
-    recalls::OPERATIONS,
-    cluster::OPERATIONS,
-    members::OPERATIONS,
-    backup::OPERATIONS,
-    audit::OPERATIONS,
-    credentials::OPERATIONS,
-    sessions::OPERATIONS,
-    people::OPERATIONS,
-    account::OPERATIONS,
-    access::OPERATIONS,
-    probes::OPERATIONS,
-    version::OPERATIONS,
+    segmentation::policies::OPERATIONS,
+    segmentation::groups::OPERATIONS,
+    detection::guides::OPERATIONS,
+    detection::drills::OPERATIONS,
+    system::faults::OPERATIONS,
+    vulnerabilities::feeds::OPERATIONS,
+    detection::stix::OPERATIONS,
+    system::stream::OPERATIONS,
+    system::sinks::OPERATIONS,
+    system::connectors::OPERATIONS,
+    work::items::OPERATIONS,
+    work::views::OPERATIONS,
+    work::changes::OPERATIONS,
+    work::activity::OPERATIONS,
+    system::captures::OPERATIONS,
+    system::setup::OPERATIONS,
+    vulnerabilities::models::OPERATIONS,
+    vulnerabilities::advisories::OPERATIONS,
+    vulnerabilities::exposures::OPERATIONS,
+    vulnerabilities::sboms::OPERATIONS,
+    vulnerabilities::scans::OPERATIONS,
+    inventory::questions::OPERATIONS,
+    inventory::look_alikes::OPERATIONS,
+    vulnerabilities::recalls::OPERATIONS,
+    system::cluster::OPERATIONS,
+    system::members::OPERATIONS,
+    system::backup::OPERATIONS,
+    access::audit::OPERATIONS,
+    access::credentials::OPERATIONS,
+    access::sessions::OPERATIONS,
+    access::people::OPERATIONS,
+    access::account::OPERATIONS,
+    access::settings::OPERATIONS,
+    system::probes::OPERATIONS,
+    system::version::OPERATIONS,
 ];

@@ -9,8 +9,8 @@ use super::decisions::{devices, send};
 use super::fake::{Client, fake};
 use crate::Api;
 use crate::access::principal::Principal;
-use crate::query::risk_trend::record_due;
-use crate::query::saved_views::Renderer;
+use crate::query::vulnerabilities::risk_trend::record_due;
+use crate::query::work::saved_views::Renderer;
 
 const DAY: u64 = 86_400;
 

@@ -13,7 +13,7 @@ use wardmesh_store::rollups::Rollups;
 
 use super::fake::{Answer, Client, Fake, fake, store};
 use crate::backend::Backend;
-use crate::query::connections::Connection;
+use crate::query::inventory::connections::Connection;
 
 const MB: u64 = 1_000_000;
 const DAY: u64 = 86_400;

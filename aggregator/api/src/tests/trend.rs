@@ -9,7 +9,7 @@ use wardmesh_domain::state::resources::risk_history::{DAYS_MAX, RiskHistory};
 use super::fake::{Client, fake};
 use crate::Api;
 use crate::backend::Backend;
-use crate::query::risk_trend::record_due;
+use crate::query::vulnerabilities::risk_trend::record_due;
 
 const DAY: u64 = 86_400;
 

@@ -4,7 +4,7 @@
 
 use axum::response::IntoResponse;
 
-use super::views;
+use super::work::views;
 use crate::page::ROWS_PER_PAGE;
 use crate::prelude::*;
 
@@ -28,7 +28,7 @@ pub(super) fn routes() -> Router {
 }
 
 /// One page of a list.
-pub(super) struct List<'a> {
+pub(crate) struct List<'a> {
     page: &'a Page,
     kind: &'static Kind,
     part: Part,
@@ -210,7 +210,7 @@ impl<'a> List<'a> {
             _ if self.typed.is_some() => {
                 zoned.clone().with("filter", self.typed.as_deref().unwrap_or_default())
             }
-            ("devices", "") => super::devices::with_listed(self.asked.clone()),
+            ("devices", "") => super::inventory::devices::with_listed(self.asked.clone()),
             ("findings", "") => self.asked.clone(),
             _ => zoned.clone(),
         };

@@ -1,26 +1,15 @@
 //! The screens, one module each.
 
-mod account;
-mod activity;
-mod address;
-mod admin;
-mod campaigns;
-mod coverage;
-mod drills;
-mod findings;
-mod guides;
+pub(crate) mod access;
+pub(crate) mod detection;
 mod help;
-mod hunts;
+pub(crate) mod inventory;
 pub(crate) mod lists;
-mod models;
-mod owners;
 mod parts;
 mod period;
-mod report;
 mod search;
 mod segmentation;
-mod setup;
-mod views;
+mod system;
 mod vulnerabilities;
 pub(crate) mod work;
 #[cfg(test)]
@@ -34,11 +23,8 @@ use crate::prelude::*;
 use crate::router::OperationForm;
 use crate::{export, form, recovery};
 
-mod devices;
-mod overview;
-
-pub use findings::title as finding_title;
-pub(crate) use findings::{brief_source as brief_findings, in_words};
+pub use detection::findings::title as finding_title;
+pub(crate) use detection::findings::{brief_source as brief_findings, in_words};
 pub(crate) use parts::{has_advisories, remedy_units};
 
 /// Every page under `/console`. Requests must carry a [`Visitor`](crate::Visitor) extension.
@@ -58,25 +44,25 @@ pub fn operation_forms() -> Vec<OperationForm> {
 
 fn declared() -> Router {
     Router::new()
-        .merge(overview::routes())
-        .merge(devices::routes())
+        .merge(work::overview::routes())
+        .merge(inventory::devices::routes())
         .route("/console/", get(async || Redirect::permanent("/console")))
-        .merge(report::routes())
-        .merge(guides::routes())
-        .merge(drills::routes())
+        .merge(work::report::routes())
+        .merge(detection::guides::routes())
+        .merge(detection::drills::routes())
         .route("/console/export", get(export::download))
-        .merge(account::routes())
-        .merge(admin::routes())
-        .merge(address::routes())
-        .merge(coverage::routes())
-        .merge(setup::routes())
-        .merge(findings::routes())
+        .merge(access::routes())
+        .merge(system::routes())
+        .merge(inventory::address::routes())
+        .merge(vulnerabilities::coverage::routes())
+        .merge(system::setup::routes())
+        .merge(detection::findings::routes())
         .merge(help::routes())
-        .merge(hunts::routes())
+        .merge(detection::hunts::routes())
         .merge(lists::routes())
-        .merge(models::routes())
+        .merge(vulnerabilities::models::routes())
         .merge(search::routes())
-        .merge(views::routes())
+        .merge(work::views::routes())
         .merge(work::routes())
         .merge(segmentation::routes())
         .merge(vulnerabilities::routes())

@@ -6,8 +6,10 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Redirect};
 use ipnet::IpNet;
 
-use super::devices::pasted;
-use super::{findings, models, parts, segmentation, work};
+use super::detection::findings;
+use super::inventory::devices::pasted;
+use super::vulnerabilities::models;
+use super::{parts, segmentation, work};
 use crate::navigation;
 use crate::prelude::*;
 

@@ -1,6 +1,5 @@
 //! Administration: the frame and routes of its views.
 
-mod audit;
 pub(super) mod captures;
 mod cluster;
 mod connectors;
@@ -9,11 +8,10 @@ mod enrolment;
 mod feeds;
 mod health;
 mod networks;
-pub(super) mod people;
 mod sensors;
+pub(crate) mod setup;
 mod sinks;
 mod sites;
-mod tokens;
 mod uses;
 
 use super::parts;
@@ -61,24 +59,15 @@ pub(super) fn routes() -> Router {
         .form("/console/admin/feeds/recalls", feeds::import_recalls, "POST /api/v1/recalls/import")
         .form("/console/admin/feeds/sboms", feeds::import_sbom, "POST /api/v1/sboms/import")
         .form("/console/admin/feeds/scans", feeds::import_scan, "POST /api/v1/scans/import")
-        .route("/console/admin/people", get(people::list).post(people::invite))
-        .route("/console/admin/people/{id}", get(people::show).post(people::update))
-        .route("/console/admin/people/{id}/reset", post(people::reset))
-        .route("/console/admin/people/{id}/hand-over", post(people::hand_over))
-        .route("/console/admin/people/{id}/join", post(people::join))
-        .route("/console/admin/tokens", get(tokens::list).post(tokens::create))
-        .route("/console/admin/tokens/{id}/revoke", post(tokens::revoke))
-        .route("/console/admin/sessions/{id}/end", post(tokens::end_session))
         .route("/console/admin/cluster", get(cluster::show).post(cluster::add))
         .route("/console/admin/cluster/{id}/lead", post(cluster::lead))
         .route("/console/admin/cluster/{id}/promote", post(cluster::promote))
         .route("/console/admin/cluster/remove", post(cluster::remove))
         .route("/console/admin/health", get(health::show))
         .route("/console/admin/sinks/{name}", post(sinks::edit))
-        .route("/console/admin/audit", get(audit::list))
 }
 
-fn render(page: &Page, view: &str, lead: &str, body: Html) -> Reply {
+pub(crate) fn render(page: &Page, view: &str, lead: &str, body: Html) -> Reply {
     render_with(
         page,
         view,
@@ -88,7 +77,7 @@ fn render(page: &Page, view: &str, lead: &str, body: Html) -> Reply {
     )
 }
 
-fn render_with(page: &Page, view: &str, lead: &str, actions: Html, body: Html) -> Reply {
+pub(crate) fn render_with(page: &Page, view: &str, lead: &str, actions: Html, body: Html) -> Reply {
     let views = crate::navigation::ADMIN.iter().filter(|(.., route)| page.may("GET", route));
     let views: Vec<_> = views.map(|&(label, path, _)| (label, path)).collect();
     page.render(
@@ -98,6 +87,6 @@ fn render_with(page: &Page, view: &str, lead: &str, actions: Html, body: Html) -
 }
 
 /// The form that adds to a list. It is open while the list is empty.
-fn adder(title: &str, list: &Value, form: Html) -> Html {
+pub(crate) fn adder(title: &str, list: &Value, form: Html) -> Html {
     if list.items().is_empty() { ui::card(title, form) } else { ui::disclosure(title, form) }
 }

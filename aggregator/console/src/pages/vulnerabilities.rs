@@ -1,8 +1,10 @@
 //! The actions that help most, the exposures, and the advisory library.
 
 mod advisory;
+pub(crate) mod coverage;
 mod decisions;
 mod letters;
+pub(crate) mod models;
 mod recalls;
 
 use std::collections::BTreeSet;

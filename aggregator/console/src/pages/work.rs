@@ -1,15 +1,20 @@
 //! Work items, a person's own work, accepted risks and the way to the activity list.
 
 use super::lists::{List, Part, WORK_ITEMS};
-use super::owners::{self, Owners};
 use super::parts;
+use super::work::owners::Owners;
 use crate::figures::Figures;
 use crate::prelude::*;
 
+pub(crate) mod activity;
 mod deadlines;
 mod item;
+pub(crate) mod overview;
+pub(crate) mod owners;
+pub(crate) mod report;
 pub(super) mod tickets;
 pub(super) mod units;
+pub(crate) mod views;
 
 pub(crate) use deadlines::timeliness;
 pub(super) use item::{offer, open};
@@ -33,8 +38,8 @@ pub(super) fn routes() -> Router {
         .route("/console/work-items/acceptances", get(acceptances))
         .route("/console/work-items/acceptances/{id}/end", post(end_acceptance))
         .route("/console/work-items/deadlines", get(deadlines::show).post(deadlines::save))
-        .route("/console/work-items/changes", get(super::activity::list))
-        .route("/console/work-items/changes/{id}/undo", post(super::activity::undo))
+        .route("/console/work-items/changes", get(super::work::activity::list))
+        .route("/console/work-items/changes/{id}/undo", post(super::work::activity::undo))
         .route("/console/work-items/{id}", get(item::show).post(item::update))
 }
 
@@ -100,8 +105,8 @@ async fn mine(page: Page) -> Reply {
         page.all(open.with("owner", "none")).await?,
     );
     let queue = owned(page.link("/findings"), "assignee");
-    let findings = super::findings::pending(owned(
-        super::findings::brief_source().with("site", page.site()),
+    let findings = super::detection::findings::pending(owned(
+        super::detection::findings::brief_source().with("site", page.site()),
         "assignee",
     ));
     let findings = page.take(findings.with("sort", "severity"), 20).await?;
@@ -114,7 +119,7 @@ async fn mine(page: Page) -> Reply {
         html! {
             (page.filters(&["owner"], choice))
             (ui::card("Work items", table(&page, Table::new("Work items").empty("No open work under this name", none), &items)))
-            (ui::card_with("Findings", html! { a href=(queue) { "Open in the queue" } }, super::findings::brief(&page, "Assigned findings", "No pending finding is assigned to this name", &findings)))
+            (ui::card_with("Findings", html! { a href=(queue) { "Open in the queue" } }, super::detection::findings::brief(&page, "Assigned findings", "No pending finding is assigned to this name", &findings)))
             @if !unowned.items().is_empty() { (ui::card("Work without an owner", table(&page, Table::new("Work without an owner"), &unowned))) }
         },
     )

@@ -12,8 +12,9 @@ use std::time::Duration;
 
 use tokio::sync::Semaphore;
 use wardmesh_common::id::{SensorId, TenantId};
-use wardmesh_common::link::{Connection, Sender, Stream};
+use wardmesh_common::link::{self, Connection, Sender, Stream};
 use wardmesh_common::quota::Shares;
+use wardmesh_common::random;
 use wardmesh_common::tls::authority::{Authority, LIFE};
 use wardmesh_common::tls::keeper::Keeper;
 use wardmesh_common::tls::key::PublicKey;
@@ -24,12 +25,11 @@ use wardmesh_common::wire::enrolment::{
     CertificateRequest, Certified, KeyProof, Right, TokenProof,
 };
 use wardmesh_common::wire::message::{Message, NotAMessage, Reason, Refusal};
-use wardmesh_common::{link, random};
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::receipt::{Admitted, Receipt};
 use wardmesh_domain::state::sensing::enrolment::{Redeem, Rekey};
-use wardmesh_query::denials::{Refusals, Refused};
+use wardmesh_query::access::denials::{Refusals, Refused};
 use wardmesh_raft::consensus::Consistency;
 
 use super::Ingest;

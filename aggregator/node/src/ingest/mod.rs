@@ -32,7 +32,7 @@ use wardmesh_common::guests::GuestNetworks;
 use wardmesh_common::id::{ClusterId, SensorId, SiteId, TenantId};
 use wardmesh_common::tls::key::Fingerprint;
 use wardmesh_common::wire::message::Reason;
-use wardmesh_query::metrics::Metrics;
+use wardmesh_query::system::metrics::Metrics;
 use wardmesh_raft::consensus::Consensus;
 
 pub mod admission;

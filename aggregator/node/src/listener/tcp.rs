@@ -14,7 +14,7 @@ use wardmesh_common::link::Connection;
 use wardmesh_common::link::tcp::TcpLink;
 use wardmesh_common::quota::{Share, Shares};
 use wardmesh_common::tls::ENROL_ALPN;
-use wardmesh_query::metrics::{Handshake, Metrics};
+use wardmesh_query::system::metrics::{Handshake, Metrics};
 
 use super::handshake_limit::HandshakeLimiter;
 use super::{CONNECTIONS_MAX, HANDSHAKE_TIMEOUT, complete, tls};

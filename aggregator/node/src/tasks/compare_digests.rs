@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use wardmesh_common::id::NodeId;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::storage::digest::Digest;
-use wardmesh_query::metrics::Metrics;
+use wardmesh_query::system::metrics::Metrics;
 use wardmesh_raft::consensus::Consensus;
 
 use crate::replica::Replica;

@@ -11,7 +11,7 @@ use wardmesh_common::id::NodeId;
 use wardmesh_common::tls::keeper::Keeper;
 use wardmesh_common::tls::{Principal, Validity};
 use wardmesh_common::{clock, offload, random};
-use wardmesh_query::metrics::Metrics;
+use wardmesh_query::system::metrics::Metrics;
 use wardmesh_raft::consensus::{Consensus, known_node};
 
 use crate::config::{Config, EndpointConfig};

@@ -19,7 +19,7 @@ use wardmesh_connectors::clickhouse::{self, History, coverage};
 use wardmesh_domain::state::effects::AppliedBatch;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::shipped::Span;
-use wardmesh_query::metrics::Metrics;
+use wardmesh_query::system::metrics::Metrics;
 use wardmesh_raft::consensus::{Consensus, Consistency};
 use wardmesh_store::StoreError;
 

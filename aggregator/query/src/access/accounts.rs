@@ -1,33 +1,29 @@
 //! Sign-in with a local account. The address, password and code are checked together, so a failure reveals none of them.
 
-use super::aside;
-use super::people::entry;
-use crate::access::AccountKey;
-use crate::access::principal::Principal;
-use crate::access::second_factor::Spent;
-use crate::access::throttle::{Factors, Failure, Target, Throttle};
-use crate::access::{hash, stored};
-use crate::access::{passwords, second_factor};
-use crate::budget::within_wait;
-use crate::denials::Refused;
-use crate::faults::clock::Codes;
-use crate::{Error, ErrorKind, QueryApi};
-use parking_lot::Mutex;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
+
+use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::documents::Account;
-use wardmesh_domain::documents::Kind;
-use wardmesh_domain::documents::PersonalCredential;
-use wardmesh_domain::documents::Secret;
-use wardmesh_domain::documents::UsedCodes;
-use wardmesh_domain::documents::{Person, PersonEvent};
+use wardmesh_domain::documents::{
+    Account, Kind, Person, PersonEvent, PersonalCredential, Secret, UsedCodes,
+};
 use wardmesh_domain::state::calendar::Times;
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::resources::documents::Change;
+
+use super::people::entry;
+use crate::access::denials::Refused;
+use crate::access::principal::Principal;
+use crate::access::second_factor::{self, Spent};
+use crate::access::throttle::{Factors, Failure, Target, Throttle};
+use crate::access::{AccountKey, hash, passwords, stored};
+use crate::budget::within_wait;
+use crate::system::faults::clock::Codes;
+use crate::{Error, ErrorKind, QueryApi, aside};
 
 /// Hashes at once: with half of the cores at most, sign-ins leave the rest to ingest.
 const HASHES_MAX: usize = 4;

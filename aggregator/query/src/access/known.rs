@@ -11,8 +11,8 @@ use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::resources::credentials::CREDENTIALS_MAX;
 
 use crate::QueryApi;
+use crate::access::denials::Refused;
 use crate::access::principal::Principal;
-use crate::denials::Refused;
 
 /// The least time between two writes for one [`Notice`].
 const NOTED_WITHIN: Duration = Duration::from_secs(60);

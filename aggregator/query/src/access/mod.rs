@@ -5,15 +5,21 @@
 //! ```
 
 mod account_key;
+pub mod accounts;
+pub mod denials;
 mod files;
 pub(crate) mod identity;
+pub mod invitations;
+pub mod known;
 pub mod oidc;
 pub mod origins;
 pub mod passwords;
+pub mod people;
 pub mod principal;
 pub mod rights;
 pub mod second_factor;
 mod settings;
+pub(crate) mod single_sign_on;
 pub(crate) mod throttle;
 mod token;
 

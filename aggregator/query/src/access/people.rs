@@ -7,25 +7,22 @@ mod row;
 
 pub use row::PersonView;
 
-use super::requester::Requester;
+use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_common::time::Timestamp;
+use wardmesh_connectors::sinks::transport::is_address;
+use wardmesh_domain::documents::{CredentialOrigin, LastSignIn, Person};
+use wardmesh_domain::state::command::Action;
+use wardmesh_domain::state::intents::{Decision, Intent, Note};
+use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_domain::state::resources::credentials::Credential;
+use wardmesh_domain::state::resources::documents::{Batch, Change};
+
 use crate::access::origins;
 use crate::access::principal::{Principal, Proof, token_id};
 use crate::consistency::WAIT_DEFAULT;
 use crate::propose::{decided, refused};
+use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi};
-use wardmesh_common::id::SiteId;
-use wardmesh_common::id::TenantId;
-use wardmesh_common::time::Timestamp;
-use wardmesh_connectors::sinks::transport::is_address;
-use wardmesh_domain::documents::Person;
-use wardmesh_domain::documents::{CredentialOrigin, LastSignIn};
-use wardmesh_domain::state::command::Action;
-use wardmesh_domain::state::intents::Note;
-use wardmesh_domain::state::intents::{Decision, Intent};
-use wardmesh_domain::state::receipt::Receipt;
-use wardmesh_domain::state::resources::credentials::Credential;
-use wardmesh_domain::state::resources::documents::Batch;
-use wardmesh_domain::state::resources::documents::Change;
 
 /// Bytes of a name or a team, and of an address, which is also an ID in the audit log.
 const TEXT_MAX: usize = 120;

@@ -10,14 +10,14 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 
 use crate::access::identity::{Labels, account_key, first_id};
+use crate::access::known::Notice;
 use crate::access::oidc::{Logout, Profile};
+use crate::access::people::{describe, entry, read_address, read_name};
 use crate::access::principal::{Principal, token_id};
 use crate::access::rights::{self, Rights, Shown};
 use crate::access::stored;
-use crate::faults::Fault;
-use crate::known::Notice;
-use crate::people::{describe, entry, read_address, read_name};
 use crate::requester::Requester;
+use crate::system::faults::Fault;
 use crate::{Error, ErrorKind, QueryApi};
 
 mod second_factor;

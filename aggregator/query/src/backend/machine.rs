@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SensorId;
 
 use crate::ToSchema;
-pub use crate::faults::Fault;
+pub use crate::system::faults::Fault;
 
 /// The machine of a `serve` process. Its functions may block.
 pub trait Machine: Send + Sync + std::fmt::Debug {

@@ -9,11 +9,10 @@ use wardmesh_connectors::clickhouse::{KeyFilter, Recall, Recalled};
 use wardmesh_detection::hunts::end_of;
 use wardmesh_store::{EventQuery, EventRef, Store, StoredEvent};
 
-use super::aside;
 use crate::access::principal::Principal;
 use crate::consistency::RETRY;
 use crate::format::{time, time_of};
-use crate::{Error, ErrorKind, QueryApi, ToSchema};
+use crate::{Error, ErrorKind, QueryApi, ToSchema, aside};
 
 /// A period from which events may be missing.
 #[derive(Clone, Debug, Serialize, ToSchema)]

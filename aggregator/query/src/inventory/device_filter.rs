@@ -13,11 +13,11 @@ use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_inventory::cmms::service::{IN_SERVICE, LEAVING, OUT_OF_SERVICE};
 use wardmesh_vulnerabilities::risk::{Kind, LEVELS};
 
-use super::requester::Requester;
-use crate::device_search::{Attribute, DEVICES, Filter, Test, UNKNOWN};
 use crate::format::deadline;
+use crate::inventory::device_search::{Attribute, DEVICES, Filter, Test, UNKNOWN};
 use crate::lists::language::{Context, Term};
 use crate::parameters::{Parameters, StoredQuery};
+use crate::requester::Requester;
 use crate::{Error, QueryApi};
 
 const SEARCH_BYTES_MAX: usize = 256;

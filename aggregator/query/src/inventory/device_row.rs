@@ -18,7 +18,7 @@ use wardmesh_vulnerabilities::exposures::Equipment;
 
 use crate::ToSchema;
 use crate::format::{displayed_all, moment};
-use crate::units::service::ServiceState;
+use crate::inventory::units::service::ServiceState;
 
 mod attachment;
 mod in_effect;

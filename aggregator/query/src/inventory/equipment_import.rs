@@ -20,12 +20,12 @@ use wardmesh_inventory::cmms::matching::Known;
 use wardmesh_inventory::cmms::supplement::{Dates, Details, Versions};
 use wardmesh_inventory::cmms::units::Units;
 
-use super::requester::Requester;
 use crate::access::principal::Principal;
 use crate::backend::Consistency;
 use crate::consistency::{RETRY, WAIT_DEFAULT};
 use crate::long_reads::visible_devices;
 use crate::propose::decided;
+use crate::requester::Requester;
 use crate::table::TableLayout;
 use crate::{Error, ErrorKind, QueryApi, ToSchema, aside};
 

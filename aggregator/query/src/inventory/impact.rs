@@ -18,12 +18,12 @@ use wardmesh_inventory::utilisation::{
 };
 use wardmesh_store::rollups::Query;
 
-use super::requester::Requester;
 use crate::access::principal::Principal;
-use crate::data_gaps::{PeriodWithoutData, in_words};
-use crate::device_search::{Attribute, Filter, Search, Test, UNKNOWN};
 use crate::format::time;
-use crate::utilisation::{NamedUnit, QuietWindow, Unit, rounded, windows};
+use crate::inventory::device_search::{Attribute, Filter, Search, Test, UNKNOWN};
+use crate::inventory::utilisation::{NamedUnit, QuietWindow, Unit, rounded, windows};
+use crate::requester::Requester;
+use crate::system::data_gaps::{PeriodWithoutData, in_words};
 use crate::view::View;
 use crate::{Error, ErrorKind, QueryApi, ToSchema, aside};
 

@@ -11,10 +11,10 @@ use wardmesh_domain::state::State;
 use wardmesh_inventory::cmms::units::{ModelClasses, Units};
 use wardmesh_inventory::profiling::Compiled;
 
-use super::derived::{Dated, Need, Pin, Recipe, Version};
-use super::requester::{Requester, Stamp};
 use crate::access::principal::Principal;
-use crate::device_search::{Index, Scope, Scores, Search};
+use crate::derived::{Dated, Need, Pin, Recipe, Version};
+use crate::inventory::device_search::{Index, Scope, Scores, Search};
+use crate::requester::{Requester, Stamp};
 use crate::{Error, ErrorKind, QueryApi};
 
 mod stand_ins;
@@ -22,20 +22,20 @@ mod stand_ins;
 mod tests;
 mod writer;
 
-pub(super) use stand_ins::listed;
+pub(crate) use stand_ins::listed;
 use writer::Writer;
 pub(super) use writer::row_of;
 
 /// Site scopes of one tenant: one for each site of a large group, and some for regions. The longest unused makes room.
 const SCOPES_MAX: usize = 128;
 
-pub(super) struct Inventory {
+pub(crate) struct Inventory {
     /// The writer takes this in short steps, so queries run between them.
-    pub(super) index: RwLock<Index>,
+    pub(crate) index: RwLock<Index>,
     /// The units that the index has stand-ins for.
     pub(super) units: Mutex<Arc<Units>>,
     /// The classes that those units inherit.
-    pub(super) classes: Mutex<Arc<ModelClasses>>,
+    pub(crate) classes: Mutex<Arc<ModelClasses>>,
     /// The site scopes whose rows are complete, with their last use.
     scopes: Mutex<Vec<(Vec<SiteId>, Scope, Instant)>>,
     /// The index's revision at the end of the last update.
@@ -45,7 +45,7 @@ pub(super) struct Inventory {
 
 impl Inventory {
     /// A caller's part of the index. The index must stay locked from before this call, or the scope may be evicted.
-    pub(super) fn search<'a>(
+    pub(crate) fn search<'a>(
         &self,
         index: &'a Index,
         scores: &'a Scores,
@@ -60,11 +60,11 @@ impl Inventory {
         Ok(Search::new(index, scores, scope, principal.sites.as_deref().unwrap_or_default()))
     }
 
-    pub(super) fn revision(&self) -> u64 {
+    pub(crate) fn revision(&self) -> u64 {
         self.revision.load(Ordering::Acquire)
     }
 
-    pub(super) fn has_scope_of(&self, principal: &Principal) -> bool {
+    pub(crate) fn has_scope_of(&self, principal: &Principal) -> bool {
         self.scope_of(principal).is_some()
     }
 
@@ -160,7 +160,7 @@ impl QueryApi {
         Ok(Arc::clone(&inventory.read_by(requester).classes.lock()))
     }
 
-    pub(super) async fn inventory_of(
+    pub(crate) async fn inventory_of(
         &self,
         principal: &Principal,
         need: Need,

@@ -11,8 +11,8 @@ use wardmesh_inventory::classify::Knowledge;
 use wardmesh_inventory::look_alikes::Wording;
 
 use crate::access::hash;
-use crate::questions::Question;
-use crate::questions::look_alikes::{self, IGNORE, MIXED};
+use crate::inventory::questions::Question;
+use crate::inventory::questions::look_alikes::{self, IGNORE, MIXED};
 use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi};
 

@@ -3,9 +3,9 @@
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::inventory::networks::NetworkChange;
 
-use super::requester::Requester;
 use crate::consistency::WAIT_DEFAULT;
 use crate::propose::decided;
+use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi};
 
 /// Commits a change, unless it is empty or a dry run. Returns a log index that includes it.

@@ -13,13 +13,12 @@ use wardmesh_domain::state::inventory::unseen::is_stand_in;
 use wardmesh_inventory::cmms::units::{ListedUnit, ModelClasses, Units};
 use wardmesh_vulnerabilities::risk::{Assessor, OpenFindings, Risk};
 
-use super::aside;
-use super::inventory::{listed, row_of};
-use super::requester::Requester;
-use super::view::View;
+use super::index::{listed, row_of};
 use crate::access::principal::Principal;
-use crate::device_search::{Filter, Index, Order, Position, Scope, Scores, Search};
-use crate::{Error, QueryApi};
+use crate::inventory::device_search::{Filter, Index, Order, Position, Scope, Scores, Search};
+use crate::requester::Requester;
+use crate::view::View;
+use crate::{Error, QueryApi, aside};
 
 /// The state's lock is released after this time. Every log entry waits for all readers.
 const HOLD_MAX: Duration = Duration::from_millis(1);

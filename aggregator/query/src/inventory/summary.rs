@@ -5,8 +5,8 @@ use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_inventory::cmms::unseen::Unseen;
 use wardmesh_inventory::summary::DeviceSummary;
 
-use super::view::View;
 use crate::requester::Requester;
+use crate::view::View;
 use crate::{Error, ErrorKind, QueryApi, ToSchema};
 
 /// Devices that the error for an ambiguous name lists.

@@ -8,11 +8,10 @@ use std::sync::Arc;
 use wardmesh_common::id::DeviceId;
 use wardmesh_store::rollups::{Query, Rollups, Row, Scanned};
 
-use super::aside;
-use super::view::View;
 use crate::access::principal::Principal;
 use crate::consistency::RETRY;
-use crate::{Error, ErrorKind, QueryApi};
+use crate::view::View;
+use crate::{Error, ErrorKind, QueryApi, aside};
 
 mod archive;
 

@@ -15,7 +15,7 @@ use wardmesh_vulnerabilities::exposures::{Catalogue, Equipment};
 
 use crate::access::principal::Principal;
 use crate::derived::{Dated, Need, Pin, Recipe, Version};
-use crate::equipment_import::unreadable;
+use crate::inventory::equipment_import::unreadable;
 use crate::requester::Requester;
 use crate::view::View;
 use crate::{Error, ErrorKind, QueryApi, aside};

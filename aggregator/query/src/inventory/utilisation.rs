@@ -11,9 +11,9 @@ use wardmesh_inventory::utilisation::{
 use wardmesh_store::rollups::{HourOfUse, UsageQuery};
 
 use super::traffic::rebuilding;
-use super::view::View;
 use crate::access::principal::Principal;
 use crate::consistency::RETRY;
+use crate::view::View;
 use crate::{Error, ErrorKind, QueryApi, ToSchema};
 
 /// Device-hours in memory at once, at four bytes each.

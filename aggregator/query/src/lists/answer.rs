@@ -9,10 +9,10 @@ use serde_json::json;
 use super::recorded::Recorded;
 use super::suggestions::ListSuggestion;
 use super::{ListQuery, Want};
-use crate::data_gaps::PeriodWithoutData;
-use crate::device_search::Search;
 use crate::format::time;
+use crate::inventory::device_search::Search;
 use crate::lists::language::{Group, Path, Row, Source, Term, Type, Value};
+use crate::system::data_gaps::PeriodWithoutData;
 use crate::{Error, ToSchema};
 
 /// The largest groups that an answer names, beside those on its page.

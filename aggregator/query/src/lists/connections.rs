@@ -18,10 +18,10 @@ use wardmesh_store::rollups::{self, End, Grain, Query};
 
 use self::totals::{Key, Totals};
 use super::{Job, ListQuery, Want};
+use crate::inventory::traffic::rebuilding;
 use crate::lists::language::{Cell, Mistake, Row, Schema, Term, Test, Type};
 use crate::long_reads::Weighed;
 use crate::requester::{Oldest, Requester, Stamp};
-use crate::traffic::rebuilding;
 use crate::view::View;
 use crate::{Error, QueryApi};
 

@@ -10,7 +10,7 @@ use wardmesh_domain::state::detection::handling::Verdict;
 use super::findings::is_pending;
 use super::{ListQuery, Listed};
 use crate::Error;
-use crate::device_search::Search;
+use crate::inventory::device_search::Search;
 use crate::lists::language::{Cell, Row, Schema};
 use crate::view::Pinned;
 

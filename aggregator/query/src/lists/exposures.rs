@@ -9,8 +9,8 @@ use wardmesh_vulnerabilities::exposures::{SharedExposure, Survey, Urgency};
 
 use super::{Job, ListQuery, Listed, Want};
 use crate::Error;
-use crate::device_search::Search;
 use crate::format::{cvss, severity};
+use crate::inventory::device_search::Search;
 use crate::lists::language::{Cell, Path, Row, Schema, Sort, Source, Term};
 
 /// A large fleet has hundreds of millions of exposures, so a query that must read each one takes at most this many.

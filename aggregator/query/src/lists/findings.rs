@@ -12,12 +12,12 @@ use wardmesh_domain::state::detection::handling::Handling;
 use wardmesh_domain::state::detection::views::Listing;
 
 use super::{ListQuery, Listed, Want};
-use crate::device_search::Search;
+use crate::inventory::device_search::Search;
 use crate::lists::language::{Cell, Row, Schema, Source, Subject as Searched, Term, Type};
 use crate::parameters::Parameters;
 use crate::requester::Requester;
-use crate::tickets::Subject;
 use crate::view::{Pinned, View};
+use crate::work::tickets::Subject;
 use crate::{Error, QueryApi};
 
 pub(super) static SCHEMA: Schema = Schema {

@@ -6,7 +6,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::RULES;
 use wardmesh_domain::state::detection::views::Listing;
 
-use crate::device_search::{Attribute, Filter, UNKNOWN};
+use crate::inventory::device_search::{Attribute, Filter, UNKNOWN};
 use crate::lists::language::{Context, Mistake, Term, Test, Type};
 use crate::requester::Requester;
 use crate::view::View;

@@ -5,8 +5,8 @@ use wardmesh_domain::documents::Person;
 use wardmesh_domain::state::resources::credentials::Role;
 
 use super::Job;
+use crate::access::people::PersonView;
 use crate::lists::language::{Cell, Row, Schema};
-use crate::people::PersonView;
 use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi};
 

@@ -12,7 +12,7 @@ use super::{Job, ListQuery};
 use crate::lists::language::{Cell, Row, Schema};
 use crate::long_reads::Weighed;
 use crate::requester::Requester;
-use crate::rule_uses::RuleUses;
+use crate::segmentation::rule_uses::RuleUses;
 use crate::{Error, QueryApi};
 
 pub(super) static SCHEMA: Schema = Schema {

@@ -7,8 +7,8 @@ use wardmesh_inventory::local_time::local;
 use wardmesh_store::rollups::Query;
 
 use super::ListQuery;
-use crate::data_gaps::{PeriodWithoutData, in_words};
 use crate::requester::Requester;
+use crate::system::data_gaps::{PeriodWithoutData, in_words};
 use crate::{Error, QueryApi};
 
 #[derive(Default)]

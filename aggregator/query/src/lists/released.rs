@@ -7,10 +7,11 @@ use wardmesh_common::time::{Timestamp, span};
 use wardmesh_domain::state::detection::views::Listing;
 use wardmesh_inventory::annotations::field_name;
 
+use crate::Error;
 use crate::format::{deadline, time};
+use crate::inventory::device_filter;
 use crate::lists::language::{former_field, quoted};
 use crate::parameters::{Parameters, StoredQuery, moment_of};
-use crate::{Error, device_filter};
 
 const OF_EVERY_LIST: [&str; 6] = ["filter", "sort", "group", "columns", "tz", "site"];
 const OF_FINDINGS: [&str; 8] =

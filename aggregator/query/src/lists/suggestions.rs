@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::{ListQuery, Want, common_fields};
 use crate::ToSchema;
-use crate::device_search::DEVICES;
+use crate::inventory::device_search::DEVICES;
 use crate::lists::language::{Path, Source, Type, quoted};
 
 const VALUES_MAX: usize = 10;

@@ -9,13 +9,13 @@ use wardmesh_inventory::cmms::unseen::Unseen;
 
 use super::findings::{SEVERITIES, owner};
 use super::{ListQuery, Listed, Want};
-use crate::device_search::Search;
+use crate::inventory::device_search::Search;
 use crate::lists::language::{Cell, Row, Schema, Source};
 use crate::parameters::Parameters;
 use crate::requester::Requester;
-use crate::tickets::{Subject, TICKET_STATES};
 use crate::view::Pinned;
-use crate::work::is_left_at;
+use crate::work::items::is_left_at;
+use crate::work::tickets::{Subject, TICKET_STATES};
 use crate::{Error, QueryApi};
 
 pub(super) static SCHEMA: Schema = Schema {

@@ -14,7 +14,7 @@ use crate::access::origins::{self, union};
 use crate::access::principal::Principal;
 use crate::access::stored;
 use crate::format::given;
-use crate::segmentation::refusal;
+use crate::segmentation::policies::refusal;
 use crate::view::View;
 use crate::{Error, QueryApi, ToSchema};
 

@@ -16,11 +16,11 @@ use wardmesh_segmentation::site::Site;
 use wardmesh_segmentation::{networks, stamp};
 
 use crate::consistency::WAIT_DEFAULT;
-use crate::patches::flaws_of;
 use crate::propose::reason;
 use crate::requester::Requester;
-use crate::rollouts::Enforceable;
-use crate::segmentation::refusal;
+use crate::segmentation::patches::flaws_of;
+use crate::segmentation::policies::refusal;
+use crate::segmentation::rollouts::Enforceable;
 use crate::{Error, QueryApi};
 
 const ONLY_A_LIST: &str =

@@ -8,7 +8,7 @@ use wardmesh_domain::state::resources::credentials::Role;
 use wardmesh_domain::state::resources::segmentation::{Revision, Rollout};
 use wardmesh_segmentation::warnings::{Sentence, Warning};
 
-use crate::segmentation::refusal;
+use crate::segmentation::policies::refusal;
 use crate::view::View;
 use crate::{Error, ToSchema};
 

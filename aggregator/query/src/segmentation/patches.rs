@@ -10,7 +10,7 @@ use wardmesh_segmentation::traffic::History;
 use wardmesh_vulnerabilities::exposures::{Catalogue, Matcher};
 
 use crate::requester::Requester;
-use crate::segmentation::{Extent, refusal};
+use crate::segmentation::policies::{Extent, refusal};
 use crate::{Error, QueryApi};
 
 /// The virtual patch that a caller asks for.

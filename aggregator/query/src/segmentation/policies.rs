@@ -14,16 +14,15 @@ use wardmesh_segmentation::site::Site;
 use wardmesh_segmentation::traffic::{History, Traffic};
 use wardmesh_store::rollups::Query;
 
-use super::aside;
 use crate::backend::Consistency;
 use crate::consistency::WAIT_DEFAULT;
-use crate::data_gaps::PeriodWithoutData;
+use crate::inventory::questions::{self, Question};
 use crate::parameters::moment_of;
 use crate::propose::{decided, reason};
-use crate::questions::{self, Question};
 use crate::requester::Requester;
+use crate::system::data_gaps::PeriodWithoutData;
 use crate::view::View;
-use crate::{Error, ErrorKind, QueryApi};
+use crate::{Error, ErrorKind, QueryApi, aside};
 
 /// The sites and the period to read. Only [`QueryApi::extent`] makes one, so the caller may see all of it.
 #[derive(Clone)]

@@ -17,7 +17,7 @@ use wardmesh_segmentation::{allow, answers, blocked};
 use crate::consistency::WAIT_DEFAULT;
 use crate::propose::decided;
 use crate::requester::Requester;
-use crate::segmentation::refusal;
+use crate::segmentation::policies::refusal;
 use crate::{Error, QueryApi};
 
 /// The traffic to allow.

@@ -17,11 +17,11 @@ use wardmesh_segmentation::networks::covers_nothing;
 use wardmesh_segmentation::resolve::{refreshed, unbound};
 use wardmesh_segmentation::site::Site;
 
-use crate::consent::{Consent, Risk};
 use crate::consistency::WAIT_DEFAULT;
 use crate::propose::{decided, reason};
 use crate::requester::Requester;
-use crate::segmentation::refusal;
+use crate::segmentation::consent::{Consent, Risk};
+use crate::segmentation::policies::refusal;
 use crate::{Error, QueryApi};
 
 #[cfg(test)]

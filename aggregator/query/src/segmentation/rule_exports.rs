@@ -21,10 +21,10 @@ use wardmesh_segmentation::{networks, stamp};
 use wardmesh_vulnerabilities::exposures::Catalogue;
 
 use crate::format::time;
-use crate::patches::flaws_of;
 use crate::requester::Requester;
-use crate::rollouts::Enforceable;
-use crate::segmentation::refusal;
+use crate::segmentation::patches::flaws_of;
+use crate::segmentation::policies::refusal;
+use crate::segmentation::rollouts::Enforceable;
 use crate::{Error, ErrorKind, QueryApi, aside};
 
 /// The format and options of an export.

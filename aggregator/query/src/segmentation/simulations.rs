@@ -11,7 +11,7 @@ use wardmesh_segmentation::simulate::{Simulated, simulate};
 use wardmesh_segmentation::traffic::History;
 
 use crate::requester::Requester;
-use crate::segmentation::Extent;
+use crate::segmentation::policies::Extent;
 use crate::{Error, QueryApi};
 
 /// A simulation to run.

@@ -7,8 +7,8 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::inventory::networks::Network;
 use wardmesh_domain::state::resources::connectors::{Connector, Source, Synced};
 
-use super::requester::Requester;
 use crate::access::principal::Principal;
+use crate::requester::Requester;
 use crate::{Error, QueryApi, ToSchema, aside};
 
 mod inventory;

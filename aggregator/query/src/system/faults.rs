@@ -12,7 +12,7 @@ use serde::Serialize;
 use wardmesh_common::id::SiteId;
 
 use crate::access::principal::Principal;
-use crate::site_health::{Now, Watch};
+use crate::system::site_health::{Now, Watch};
 use crate::view::View;
 use crate::{QueryApi, ToSchema};
 

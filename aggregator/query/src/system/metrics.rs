@@ -19,7 +19,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::message::{Outcome, Reason};
 use wardmesh_domain::state::command::newest_version;
 
-use crate::faults::Fault;
+use crate::system::faults::Fault;
 
 mod history;
 

@@ -8,7 +8,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::outages::SILENT_AFTER;
 use wardmesh_domain::state::sensing::sensors::Sensor;
 
-use super::view::View;
+use crate::view::View;
 
 /// What [`Now::state_of`] may say.
 pub const STATES: [&str; 6] = ["online", "silent", "enrolled", "quarantined", "revoked", "unknown"];

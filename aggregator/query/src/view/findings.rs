@@ -17,7 +17,7 @@ use wardmesh_inventory::summary::display_name;
 
 use super::{Pinned, View};
 use crate::access::principal::Principal;
-use crate::finding_summaries::{Campaign, FindingSummaries};
+use crate::detection::finding_summaries::{Campaign, FindingSummaries};
 use crate::{Error, QueryApi, aside};
 
 /// The parts that a campaign or an incident names.

@@ -11,7 +11,7 @@ use wardmesh_domain::state::detection::indicator_hits::IndicatorHit;
 use wardmesh_store::StoredEvent;
 
 use super::View;
-use crate::data_gaps::PeriodWithoutData;
+use crate::system::data_gaps::PeriodWithoutData;
 
 impl View<'_> {
     /// Newest first.

@@ -14,7 +14,7 @@ use wardmesh_vulnerabilities::risk::{OpenFinding, OpenFindings};
 use super::{Row, View};
 use crate::QueryApi;
 use crate::access::principal::Principal;
-use crate::finding_summaries::FindingSummaries;
+use crate::detection::finding_summaries::FindingSummaries;
 use crate::requester::Requester;
 
 pub struct Pinned<'a> {

@@ -10,7 +10,7 @@ use wardmesh_domain::state::sensing::retirement::SiteEnd;
 use wardmesh_domain::state::sensing::sites::Site;
 
 use super::View;
-use crate::data_gaps::PeriodWithoutData;
+use crate::system::data_gaps::PeriodWithoutData;
 
 impl View<'_> {
     /// The periods between two times for which some of the caller's sites, or all, lack data.

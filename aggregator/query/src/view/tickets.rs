@@ -9,7 +9,7 @@ use wardmesh_domain::state::detection::findings::{Severity, Status};
 use wardmesh_domain::state::resources::connectors::Connector;
 
 use super::View;
-use crate::tickets::{Subject, TicketView};
+use crate::work::tickets::{Subject, TicketView};
 
 pub(crate) struct Outline {
     pub(crate) raised_at: Timestamp,

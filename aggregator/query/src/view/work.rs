@@ -25,8 +25,8 @@ use super::View;
 use crate::Error;
 use crate::lists::language::Type;
 use crate::lists::stored_terms;
-use crate::work::is_at;
-use crate::work::progress::{RECENT, is_for_action};
+use crate::work::items::is_at;
+use crate::work::items::progress::{RECENT, is_for_action};
 
 /// An expired acceptance stays in the register for this long.
 const EXPIRED_SHOWN: Duration = Duration::from_hours(30 * 24);

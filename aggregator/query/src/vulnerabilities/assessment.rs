@@ -7,23 +7,23 @@ use wardmesh_domain::state::State;
 use wardmesh_vulnerabilities::exposures::Catalogue;
 use wardmesh_vulnerabilities::risk::{Assessor, OpenFindings, ended_systems};
 
-use super::derived::{Dated, Need, Pin, Recipe, Version};
-use super::inventory::Inventory;
-use super::requester::Stamp;
 use crate::access::principal::Principal;
-use crate::device_search::{Scores, Search};
+use crate::derived::{Dated, Need, Pin, Recipe, Version};
+use crate::inventory::device_search::{Scores, Search};
+use crate::inventory::index::Inventory;
+use crate::requester::Stamp;
 use crate::{Error, QueryApi};
 
-pub(super) struct Assessment {
-    pub(super) inventory: Arc<Inventory>,
+pub(crate) struct Assessment {
+    pub(crate) inventory: Arc<Inventory>,
     /// It has no findings, because each profile has its own.
-    pub(super) assessor: Assessor,
+    pub(crate) assessor: Assessor,
     scores: RwLock<Scores>,
 }
 
 impl Assessment {
     /// Passes a caller's part of the index to `read`, with a score for each profile. Blocks.
-    pub(super) fn read<T>(
+    pub(crate) fn read<T>(
         &self,
         principal: &Principal,
         read: impl FnOnce(Search<'_>) -> T,
@@ -101,7 +101,7 @@ impl Recipe for AssessmentOf {
 }
 
 impl QueryApi {
-    pub(super) async fn assessment_of(
+    pub(crate) async fn assessment_of(
         &self,
         principal: &Principal,
         need: Need,

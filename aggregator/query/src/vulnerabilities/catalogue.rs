@@ -11,8 +11,8 @@ use wardmesh_inventory::cmms::units::Units;
 use wardmesh_inventory::profiling::Compiled;
 use wardmesh_vulnerabilities::exposures::{Catalogue, coverage_print};
 
-use super::derived::{Dated, Need, Pin, Recipe, Version};
-use super::requester::{Requester, Stamp};
+use crate::derived::{Dated, Need, Pin, Recipe, Version};
+use crate::requester::{Requester, Stamp};
 use crate::{Error, QueryApi};
 
 struct Packs(TenantId);
@@ -129,7 +129,7 @@ impl QueryApi {
         Ok(catalogue.await?.read_by(requester))
     }
 
-    pub(super) async fn packs_of(
+    pub(crate) async fn packs_of(
         &self,
         tenant: &TenantId,
         need: Need,

@@ -8,10 +8,10 @@ use wardmesh_inventory::cmms::units::Units;
 use wardmesh_vulnerabilities::exposures::{Survey, Surveyor};
 
 use super::assessment::Assessment;
-use super::derived::{Dated, Pin, Recipe, Version, scope_key};
-use super::inventory::listed;
-use super::requester::{Requester, Stamp};
 use crate::access::principal::Principal;
+use crate::derived::{Dated, Pin, Recipe, Version, scope_key};
+use crate::inventory::index::listed;
+use crate::requester::{Requester, Stamp};
 use crate::{Error, QueryApi};
 
 struct SurveyFor {

@@ -11,9 +11,9 @@ use wardmesh_inventory::cmms::unseen::Unseen;
 use wardmesh_inventory::local_time::iso_date;
 use wardmesh_vulnerabilities::exposures::{Equipment, Matcher, Standing};
 
-use super::requester::Requester;
-use crate::device_search::{Attribute, Filter, Test};
 use crate::format::cvss;
+use crate::inventory::device_search::{Attribute, Filter, Test};
+use crate::requester::Requester;
 use crate::{Error, QueryApi, ToSchema};
 
 /// The most urgent advisories that an answer lists.
@@ -192,7 +192,7 @@ pub async fn review(
         found.show(&samples, |_, device, risk| {
             review.add(
                 &mut advisories,
-                &crate::work::progress::assessed_firmware(device),
+                &crate::work::items::progress::assessed_firmware(device),
                 risk.assessed,
             );
             review.limits.extend(risk.assessed.limits(current));

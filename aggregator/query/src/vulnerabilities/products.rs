@@ -10,12 +10,12 @@ use wardmesh_vulnerabilities::exposures::{
 };
 
 use super::models::Named;
-use super::requester::Requester;
-use crate::device_search::{Attribute, Filter, Test};
-use crate::equipment_import::commit;
 use crate::format::time;
-use crate::questions::Question;
-use crate::questions::products::{ModelQuestions, description};
+use crate::inventory::device_search::{Attribute, Filter, Test};
+use crate::inventory::equipment_import::commit;
+use crate::inventory::questions::Question;
+use crate::inventory::questions::products::{ModelQuestions, description};
+use crate::requester::Requester;
 use crate::{Error, QueryApi, ToSchema, aside};
 
 /// The flaws that a candidate names.

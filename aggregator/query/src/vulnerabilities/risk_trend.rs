@@ -18,12 +18,11 @@ use wardmesh_domain::state::{State, Stored};
 use wardmesh_vulnerabilities::exposures::Catalogue;
 use wardmesh_vulnerabilities::risk::tally;
 
-use super::aside;
-use super::requester::Requester;
-use super::view::View;
 use crate::access::principal::Principal;
 use crate::long_reads::{device_within, visible_devices};
-use crate::{Error, QueryApi};
+use crate::requester::Requester;
+use crate::view::View;
+use crate::{Error, QueryApi, aside};
 
 /// Measures and commits the risk of each tenant that has no measurement in this clock hour, and the figures of a day that has ended.
 pub async fn record_due(api: &QueryApi) {
@@ -36,7 +35,7 @@ pub async fn record_due(api: &QueryApi) {
     let tenants: BTreeSet<_> =
         crate::inserted(Site::all(&api.backend.state()).map(|site| site.tenant.clone()));
     for tenant in tenants.into_iter().filter(|_| api.has_people()) {
-        if let Err(cause) = super::figures::history::record_due(api, tenant).await {
+        if let Err(cause) = crate::work::figures::history::record_due(api, tenant).await {
             tracing::warn!(?cause, "yesterday's figures were not recorded; retrying in a minute");
         }
     }

@@ -17,13 +17,13 @@ use wardmesh_inventory::cmms::units::Units;
 use wardmesh_inventory::scanner_exports::Scanner;
 use wardmesh_vulnerabilities::scans::{self, Inventory, Plan, Report, WAITING_DAYS};
 
-use super::equipment_import::commit;
-use super::requester::Requester;
 use crate::access::principal::Principal;
 use crate::backend::Consistency;
 use crate::consistency::WAIT_DEFAULT;
+use crate::inventory::equipment_import::commit;
 use crate::long_reads::visible_devices;
 use crate::propose::decided;
+use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi, ToSchema, aside};
 
 /// Hosts without a device that the remarks name.

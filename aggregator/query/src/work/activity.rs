@@ -7,8 +7,8 @@ use wardmesh_domain::state::audit::AuditEntry;
 use wardmesh_domain::state::detection::work::WorkItem;
 use wardmesh_inventory::summary::display_name;
 
-use super::view::Pinned;
 use crate::access::principal::Principal;
+use crate::view::Pinned;
 
 /// The actions that are listed, in words. Those of access control and of the cluster stay in the audit log.
 #[rustfmt::skip]

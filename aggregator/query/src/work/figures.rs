@@ -9,12 +9,13 @@ use wardmesh_domain::state::detection::work::{Origin, Progress};
 use wardmesh_domain::state::inventory::networks::SiteNetwork;
 use wardmesh_domain::state::inventory::profile::Category;
 
-use super::view::Pinned;
-use super::{aside, device_filter, work};
-use crate::device_search::{Filter, Overlap, Selection};
+use super::items;
+use crate::inventory::device_filter;
+use crate::inventory::device_search::{Filter, Overlap, Selection};
 use crate::lists::FindingQuery;
 use crate::requester::Requester;
-use crate::{Error, QueryApi};
+use crate::view::Pinned;
+use crate::{Error, QueryApi, aside};
 
 pub mod history;
 pub mod members;
@@ -156,7 +157,7 @@ fn severe_findings(view: &Pinned<'_>, chosen: &[SiteId]) -> Measured {
 fn overdue_work(view: &Pinned<'_>, chosen: &[SiteId]) -> Measured {
     let (all, now) = (Vec::from_iter(view.sites().map(|site| site.id.clone())), view.at());
     let sites = view.work_items().filter(|item| item.is_overdue(now)).map(|item| {
-        let is_left = |site: &&SiteId| work::is_left_at(&item, std::slice::from_ref(site));
+        let is_left = |site: &&SiteId| items::is_left_at(&item, std::slice::from_ref(site));
         all.iter().filter(is_left).cloned().collect::<Vec<_>>()
     });
     Measured::of(sites, chosen)

@@ -73,7 +73,7 @@ pub async fn run(api: &QueryApi, renderer: &dyn Renderer) {
         log("reminders", remind(api, &Principal::system(tenant)).await);
     }
     log("feed updates", api.review_feed_updates().await);
-    log("digest of changes", super::change_digest::deliver(api).await);
+    log("digest of changes", crate::detection::change_digest::deliver(api).await);
     for (tenant, name) in views {
         log("saved view", deliver(api, renderer, tenant, &name).await);
     }

@@ -4,11 +4,10 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::state::detection::work::{Origin, Progress, Task, Unit, WorkItem};
 use wardmesh_vulnerabilities::exposures::{Equipment, Selection, Standing};
 
-use super::aside;
-use super::requester::Requester;
 use crate::access::principal::Principal;
-use crate::device_search::{Attribute, Filter, Test};
-use crate::{Error, QueryApi};
+use crate::inventory::device_search::{Attribute, Filter, Test};
+use crate::requester::Requester;
+use crate::{Error, QueryApi, aside};
 
 mod change;
 pub mod progress;

@@ -6,19 +6,18 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
 use wardmesh_domain::documents::{LastSignIn, PROVIDER_PREFIX};
 use wardmesh_domain::state::detection::findings::Severity;
-use wardmesh_domain::state::detection::notices::ROW;
-use wardmesh_domain::state::detection::notices::{Notice, Occasion};
+use wardmesh_domain::state::detection::notices::{Notice, Occasion, ROW};
 use wardmesh_domain::state::detection::sinks::Topic;
 use wardmesh_domain::state::detection::views::{Delivery, Listing, SavedView};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::credentials::Role;
 use wardmesh_inventory::utilisation::Calendar;
 
-use super::requester::Requester;
 use crate::access::principal::Principal;
 use crate::format::time;
 use crate::lists::{ListQuery, Listed, Want, from_stored, may_list_people, with_default_seen};
-use crate::segmentation::refusal;
+use crate::requester::Requester;
+use crate::segmentation::policies::refusal;
 use crate::view::work::named_sites;
 use crate::{Error, QueryApi};
 

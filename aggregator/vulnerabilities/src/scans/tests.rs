@@ -134,7 +134,7 @@ fn long_file(head: &str, part: impl Fn(usize) -> String, count: usize, foot: &st
 #[test]
 fn a_report_may_be_longer_than_a_file_that_is_held() {
     let output = "a line, with \"\"quotes\"\"\r\n".repeat(4_000);
-    let count = (files::FILE_BYTES_MAX + (20 << 20)) / output.len();
+    let count = (wardmesh_files::FILE_BYTES_MAX + (20 << 20)) / output.len();
     let address = |number: usize| format!("10.0.{}.{}", number / 250, number % 250);
 
     let row = |number| format!("7,High,{},\"{output}\"\r\n", address(number));

@@ -1,12 +1,12 @@
 //! Counts the events that a sensor sends for each device and hour of a simulated site.
 
 use wardmesh_benches::report::{Report, Target};
-use wardmesh_cli::simulate::Scenario;
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_sensor::capture::{Frame, LinkType};
 use wardmesh_sensor::dissect::DISSECTORS;
 use wardmesh_sensor::flow::{HashKey, Limits};
 use wardmesh_sensor::pipeline::Pipeline;
+use wardmesh_simulator::Scenario;
 
 const HOURS: u32 = 2;
 const UNIT: &str = "events per device-hour";

@@ -10,11 +10,11 @@ use wardmesh_common::time::Timestamp;
 
 use super::sites::{Site, Sites};
 use super::{Group, Sent, Stream, sensor, wan};
-use crate::simulate::hospital::{Hospital, usual_roles};
-use crate::simulate::intruder::{self, merged};
-use crate::simulate::role::Role;
-use crate::simulate::subnets::Subnet;
-use crate::simulate::{Frames, SimulatedDevice};
+use crate::hospital::{Hospital, usual_roles};
+use crate::intruder::{self, merged};
+use crate::role::Role;
+use crate::subnets::Subnet;
+use crate::{Frames, SimulatedDevice};
 
 /// The same group for everybody.
 const SEED: u64 = 1;
@@ -39,7 +39,7 @@ const LIVE_MINUTES: u32 = 30;
 const LIVE_READING: u32 = 53;
 
 /// The demo's hosts, and some minutes of their traffic.
-pub(crate) struct DemoGroup {
+pub struct DemoGroup {
     pub(super) group: Group,
     pub(super) sites: Sites,
 }

@@ -6,12 +6,12 @@ use wardmesh_common::time::Timestamp;
 
 use super::sites::Site;
 use super::{DemoGroup, Group, Sent, Stream, wan};
-use crate::simulate::hospital::Hospital;
-use crate::simulate::intruder::merged;
-use crate::simulate::rng::Rng;
-use crate::simulate::role::Role;
-use crate::simulate::wire::Script;
-use crate::simulate::{Frames, administration, hl7, intrusion};
+use crate::hospital::Hospital;
+use crate::intruder::merged;
+use crate::rng::Rng;
+use crate::role::Role;
+use crate::wire::Script;
+use crate::{Frames, administration, hl7, intrusion};
 
 const HOUR: Duration = Duration::from_hours(1);
 

@@ -4,11 +4,11 @@ use std::fmt;
 
 use super::sites::{Site, Sites};
 use super::{Group, Stream, wan};
-use crate::simulate::Frames;
-use crate::simulate::hospital::Hospital;
-use crate::simulate::rng::{Rng, text_key};
-use crate::simulate::router::Router;
-use crate::simulate::wire::{addresses, is_to_many, tagged};
+use crate::Frames;
+use crate::hospital::Hospital;
+use crate::rng::{Rng, text_key};
+use crate::router::Router;
+use crate::wire::{addresses, is_to_many, tagged};
 
 /// A sensor of a [`Group`]. It sees every VLAN of its site, and each packet once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, clap::ValueEnum)]

@@ -5,9 +5,9 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use super::{Group, NAME, wan};
-use crate::simulate::hospital::{GROWTH, Hospital, Layout};
-use crate::simulate::role::Role;
-use crate::simulate::subnets::USUAL_NETWORK;
+use crate::hospital::{GROWTH, Hospital, Layout};
+use crate::role::Role;
+use crate::subnets::USUAL_NETWORK;
 
 const CENTRE: [Role; 8] = [
     Role::Gateway,
@@ -39,7 +39,7 @@ const BRANCH: [Role; 14] = [
 /// The fewest devices of such a site: up to its first PC.
 const BRANCH_MIN: usize = 6;
 /// The fewest devices of a group.
-pub(in crate::simulate) const DEVICES_MIN: u32 = (CENTRE.len() + 3 * BRANCH_MIN) as u32;
+pub(crate) const DEVICES_MIN: u32 = (CENTRE.len() + 3 * BRANCH_MIN) as u32;
 /// The ordinals of one site: more than the largest has devices. Ports are counted from a site's
 /// first ordinal, and this step spreads the sites over the ephemeral range.
 const ORDINALS: u32 = 61_000;

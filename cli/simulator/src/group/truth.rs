@@ -8,12 +8,12 @@ use wardmesh_common::net::MacAddress;
 use super::sites::{NAT, Site, Sites};
 use super::wan::Path;
 use super::{Group, scanner};
-use crate::simulate::fleets::Fleet;
-use crate::simulate::hospital::{Device, Hospital};
-use crate::simulate::intrusion;
-use crate::simulate::ordinary_it::Server;
-use crate::simulate::role::Role;
-use crate::simulate::wire::TAG_LENGTH;
+use crate::fleets::Fleet;
+use crate::hospital::{Device, Hospital};
+use crate::intrusion;
+use crate::ordinary_it::Server;
+use crate::role::Role;
+use crate::wire::TAG_LENGTH;
 
 /// A host of a [`Group`].
 #[derive(Clone, Debug, PartialEq, Eq)]

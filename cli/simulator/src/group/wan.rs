@@ -12,10 +12,10 @@ use wardmesh_common::time::Timestamp;
 
 use super::sites::{NAT, Site};
 use super::{Endpoint, Sent, Stream};
-use crate::simulate::hospital::Hospital;
-use crate::simulate::role::Role;
-use crate::simulate::subnets::Subnet;
-use crate::simulate::wire::{addresses, edit_ipv4, is_to_many, readdress};
+use crate::hospital::Hospital;
+use crate::role::Role;
+use crate::subnets::Subnet;
+use crate::wire::{addresses, edit_ipv4, is_to_many, readdress};
 
 /// Nanoseconds from one site to another.
 pub(super) const TRANSIT: u64 = 2_000_000;

@@ -18,7 +18,7 @@ fn two_of_three_pumps_are_anonymous_and_every_address_is_unique() {
     let counts = ["pump-", "anonymous-pump-", "bed-", "cabinet-", "badge-"].map(count);
     assert_eq!(counts, [394, 788, 492, 49, 131]);
 
-    let largest = Scenario { devices: crate::simulate::fleets::DEVICES_MAX, ..short() };
+    let largest = Scenario { devices: crate::fleets::DEVICES_MAX, ..short() };
     let all = [largest.roster(), largest.fleets()].concat();
     assert_eq!(all.iter().map(|one| one.ip).collect::<BTreeSet<_>>().len(), all.len());
     assert_eq!(all.iter().map(|one| one.mac).collect::<BTreeSet<_>>().len(), all.len());

@@ -6,9 +6,9 @@ use std::path::PathBuf;
 use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, tcgetattr, tcsetattr};
 use wardmesh_common::text::visible;
 
-use super::prelude::*;
 use crate::access::Server;
 use crate::access::stored::{ClientMark, Login};
+use crate::commands::prelude::*;
 
 const CTRL_C: u8 = 3;
 

@@ -2,11 +2,10 @@
 
 use clap::builder::PossibleValuesParser;
 use serde::Serialize;
-use wardmesh_common::text::distance;
-use wardmesh_common::text::visible;
+use wardmesh_common::text::{distance, visible};
 use wardmesh_domain::state::resources::credentials::Role;
 
-use super::prelude::*;
+use crate::commands::prelude::*;
 
 const PATH: &str = "/api/v1/people";
 

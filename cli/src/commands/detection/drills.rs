@@ -2,8 +2,8 @@
 
 use std::io::{self, BufRead, IsTerminal};
 
-use crate::commands::policies::show::items;
 use crate::commands::prelude::*;
+use crate::commands::segmentation::policies::show::items;
 use crate::list;
 use crate::retry::Patience;
 

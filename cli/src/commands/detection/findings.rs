@@ -16,7 +16,7 @@ mod triage;
 
 use triage::Change;
 
-pub(super) const ONLY_WATCHED: &str =
+pub(crate) const ONLY_WATCHED: &str =
     "note: only watched behaviours raise findings; `wardmesh detection coverage` lists them";
 
 /// Triage findings such as attacks, baseline deviations and policy violations
@@ -153,7 +153,7 @@ struct Selection {
 impl Selection {
     fn query(&self) -> Query {
         let mut query = list::query([("since", &self.since)]);
-        query.extend(super::lists::terms_query(&self.filter, None));
+        query.extend(crate::commands::lists::terms_query(&self.filter, None));
         query.extend(repeated("site", &self.site));
         query.extend(repeated("device", &self.device));
         query.extend(repeated("severity", &self.severity));
@@ -212,7 +212,7 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<(), Failure> {
 }
 
 /// Gives a row of `/lists/findings` the short ID and the title that a table shows.
-pub(super) fn shorten_row(row: &mut Value) {
+pub(crate) fn shorten_row(row: &mut Value) {
     row["cells"]["id"] = short_id(row).into();
     if row["finding"].is_object() {
         row["cells"]["title"] = title(&row["finding"]).into();

@@ -2,9 +2,10 @@
 
 use std::io;
 
-use crate::commands::policies::show::items;
+use crate::commands::detection::findings;
 use crate::commands::prelude::*;
-use crate::commands::{contacts, findings};
+use crate::commands::segmentation::policies::show::items;
+use crate::commands::system::contacts;
 use crate::list;
 use crate::output::wrapped;
 

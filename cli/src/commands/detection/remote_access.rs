@@ -1,6 +1,6 @@
 //! `wardmesh remote-access`: remote sessions of medical devices, and the vendors that may open them.
 
-use crate::commands::flows::Span;
+use crate::commands::inventory::flows::Span;
 use crate::commands::prelude::*;
 use crate::list::{self, query, repeated};
 use crate::resolve;

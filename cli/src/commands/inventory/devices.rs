@@ -1,7 +1,7 @@
 //! `wardmesh devices`: the inventory and its evidence.
 
-use crate::commands::exposures;
 use crate::commands::prelude::*;
+use crate::commands::vulnerabilities::exposures;
 use crate::list::{self, repeated};
 use crate::resolve;
 

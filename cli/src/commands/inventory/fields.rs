@@ -30,7 +30,7 @@ fn members(rule: &Value, names: &[&str]) -> String {
 }
 
 /// Reads `NAME=VALUE`.
-pub(super) fn assignment(text: &str) -> Result<(String, String), String> {
+pub(crate) fn assignment(text: &str) -> Result<(String, String), String> {
     text.split_once('=')
         .map(|(name, value)| (name.to_owned(), value.to_owned()))
         .ok_or_else(|| "expected NAME=VALUE".to_owned())

@@ -2,8 +2,8 @@
 
 use wardmesh_common::wording::counted;
 
-use super::prelude::*;
 use crate::api::segment;
+use crate::commands::prelude::*;
 use crate::list;
 
 const PATH: &str = "/api/v1/look-alikes";

@@ -5,8 +5,8 @@ use wardmesh_common::wording::counted;
 use wardmesh_console::answers;
 
 use super::look_alikes::{self, Product};
-use super::policies::show::items;
-use super::prelude::*;
+use crate::commands::prelude::*;
+use crate::commands::segmentation::policies::show::items;
 use crate::list;
 
 const PATH: &str = "/api/v1/questions";
@@ -173,7 +173,7 @@ fn show(question: &Value, access: &Access, out: &mut dyn Write) -> Result<(), Fa
         let vendor = question["write"]["body"]["vendor"].as_str().map(str::to_owned);
         let query =
             list::query([("vendor", &vendor), ("model", &Some(at(question, "/subjects/0/key")))]);
-        super::product_links::print_candidates(access, &query, out)?;
+        crate::commands::vulnerabilities::product_links::print_candidates(access, &query, out)?;
         let offered =
             Vec::from_iter(items(&question["write"]["body"]["is_not"]).iter().map(output::text));
         return Ok(writeln!(

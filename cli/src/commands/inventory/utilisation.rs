@@ -68,7 +68,7 @@ pub(crate) struct History {
 
 impl History {
     fn query(&self) -> Query {
-        let zone = self.tz.clone().or_else(super::lists::own_zone);
+        let zone = self.tz.clone().or_else(crate::commands::lists::own_zone);
         list::query([("days", &self.days), ("until", &self.until), ("tz", &zone)])
     }
 }

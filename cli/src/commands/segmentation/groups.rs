@@ -3,8 +3,8 @@
 use clap::ArgGroup;
 
 use crate::commands::lists::{released_pair, terms_pair, zone_pair};
-use crate::commands::policies::Reason;
 use crate::commands::prelude::*;
+use crate::commands::segmentation::policies::Reason;
 use crate::list;
 
 const PATH: &str = "/api/v1/groups";

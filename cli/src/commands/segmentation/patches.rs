@@ -1,7 +1,7 @@
 //! Virtual patches, which are policies named after their advisories.
 
-use crate::commands::policies::{Period, Reason, show};
 use crate::commands::prelude::*;
+use crate::commands::segmentation::policies::{Period, Reason, show};
 
 mod capture;
 mod suricata;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::fields::assignment;
+use crate::commands::inventory::fields::assignment;
 use crate::commands::prelude::*;
 use crate::output::text;
 use crate::{input, list};

@@ -2,8 +2,8 @@
 
 use wardmesh_common::id::SiteId;
 
-use crate::commands::policies::show::items;
 use crate::commands::prelude::*;
+use crate::commands::segmentation::policies::show::items;
 
 pub(crate) const COLUMNS: &[Column] = &[
     Column { heading: "ROLE", cell: |row| at(row, "/role") },

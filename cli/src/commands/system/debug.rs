@@ -10,9 +10,8 @@ use wardmesh_common::clock;
 use wardmesh_common::config::{Layers, Origin};
 
 use crate::access::Consistency;
-use crate::commands::doctor;
 use crate::commands::prelude::*;
-use crate::commands::status;
+use crate::commands::system::{doctor, status};
 
 /// What stands for a value that must not leave its machine.
 const REDACTED: &str = "(redacted)";

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use crate::api::Page;
-use crate::commands::networks;
-use crate::commands::overview::DeviceCount;
+use crate::commands::inventory::networks;
 use crate::commands::prelude::*;
+use crate::commands::work::overview::DeviceCount;
 use crate::failure::Exit;
 use crate::feeds;
 use crate::list::caveats;

@@ -3,8 +3,8 @@
 use std::io::IsTerminal;
 use std::time::{Duration, Instant};
 
-use crate::commands::doctor::metrics;
 use crate::commands::prelude::*;
+use crate::commands::system::doctor::metrics;
 
 mod keys;
 

@@ -20,8 +20,8 @@ use wardmesh_vulnerabilities::advisories::records::sweep::Sweep;
 use wardmesh_vulnerabilities::advisories::{self, Coverage};
 use wardmesh_vulnerabilities::feeds;
 
-use crate::commands::exposures;
 use crate::commands::prelude::*;
+use crate::commands::vulnerabilities::exposures;
 use crate::list;
 pub(crate) use update::Update;
 use upload::is_beside;

@@ -141,7 +141,7 @@ impl Link {
     }
 }
 
-pub(super) fn print_candidates(
+pub(crate) fn print_candidates(
     access: &Access,
     query: &Query,
     out: &mut dyn Write,

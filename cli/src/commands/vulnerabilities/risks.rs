@@ -5,12 +5,11 @@ use std::io;
 use clap::ValueEnum;
 use serde_json::Map;
 
-use crate::commands::devices::columns::field_name;
-use crate::commands::devices::filter::Filter;
+use crate::commands::inventory::devices::columns::field_name;
+use crate::commands::inventory::devices::filter::Filter;
 use crate::commands::prelude::*;
-use crate::feeds;
-use crate::list;
 use crate::output::{terminal_width, wrapped};
+use crate::{feeds, list};
 
 const DEVICES: &[Column] = &[
     Column { heading: "RISK", cell: |row| at(row, "/risk/score") },

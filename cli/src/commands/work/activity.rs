@@ -1,6 +1,6 @@
 //! `wardmesh activity`: who changed what, by title.
 
-use super::prelude::*;
+use crate::commands::prelude::*;
 use crate::list::{self, repeated};
 
 const LIST: &[Column] = &[

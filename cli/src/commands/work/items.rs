@@ -229,7 +229,7 @@ struct Create {
     #[serde(skip)]
     devices: Vec<String>,
     /// Work on the devices that a filter selects now, such as 'class:infusion-pump location:ICU'
-    #[arg(long, value_name = "FILTER", requires = "title", allow_hyphen_values = true, value_parser = super::lists::query_string)]
+    #[arg(long, value_name = "FILTER", requires = "title", allow_hyphen_values = true, value_parser = crate::commands::lists::query_string)]
     #[serde(skip_serializing_if = "Option::is_none")]
     filter: Option<String>,
     /// Limit it to this site (repeatable)
@@ -411,7 +411,7 @@ pub(crate) fn run(Args { verb, access }: &Args, out: &mut dyn Write) -> Result<(
     };
     if matches!(verb, Verb::Create(_) | Verb::Update { fields: Fields { owner: Some(_), .. }, .. })
     {
-        super::people::check_owner(&client, item["owner"].as_str());
+        crate::commands::access::people::check_owner(&client, item["owner"].as_str());
     }
     match access.output {
         Format::Table => Ok(writeln!(

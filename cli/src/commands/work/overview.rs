@@ -3,7 +3,7 @@
 use wardmesh_common::id::SiteId;
 use wardmesh_common::wording::counted;
 
-use super::prelude::*;
+use crate::commands::prelude::*;
 use crate::output::Lister;
 
 /// The figures whose titles in the API have other words than the console, with the console's.

@@ -6,8 +6,8 @@ use clap::{Args as _, FromArgMatches};
 use url::form_urlencoded;
 use wardmesh_common::text::visible;
 
-use super::devices::filter::Filter;
-use super::devices::query::Export;
+use crate::commands::inventory::devices::filter::Filter;
+use crate::commands::inventory::devices::query::Export;
 use crate::commands::prelude::*;
 use crate::list;
 
@@ -72,7 +72,7 @@ struct Save {
     #[arg(long)]
     report: bool,
     /// Save a view of this list; all but devices take only --filter and --site
-    #[arg(long, value_parser = super::lists::KINDS, conflicts_with = "report")]
+    #[arg(long, value_parser = crate::commands::lists::KINDS, conflicts_with = "report")]
     list: Option<String>,
     /// Group by up to two fields
     #[arg(long, value_name = "FIELDS", requires = "filter")]

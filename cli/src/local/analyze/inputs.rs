@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use wardmesh_common::id::SiteId;
 
 use super::DEFAULT_SITE;
-use crate::commands::advisories::files::walk;
+use crate::commands::vulnerabilities::advisories::files::walk;
 use crate::failure::Failure;
 
 /// One capture to read.

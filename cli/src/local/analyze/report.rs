@@ -9,9 +9,9 @@ use wardmesh_common::text::{visible, visible_json};
 use wardmesh_common::wording::counted;
 use wardmesh_domain::correlate::Severity;
 
-use crate::commands::devices::columns::{LIST, ip, name, primary_ip};
+use crate::commands::inventory::devices::columns::{LIST, ip, name, primary_ip};
 use crate::commands::prelude::*;
-use crate::commands::{exposures, risks};
+use crate::commands::vulnerabilities::{exposures, risks};
 
 /// Devices in the printed ranking.
 const RISKS_MAX: usize = 10;

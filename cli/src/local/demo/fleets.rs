@@ -2,11 +2,12 @@
 
 use std::fmt::Write;
 
+use wardmesh_simulator::SimulatedDevice;
+
 use super::POLL;
 use super::records::{LINUX, WINDOWS};
-use crate::commands::policies::show;
 use crate::commands::prelude::*;
-use crate::simulate::SimulatedDevice;
+use crate::commands::segmentation::policies::show;
 
 /// Each product as its vendor and model.
 pub(super) const PRODUCTS: [(&str, &str); 3] = [PUMP, BED, CABINET];

@@ -1,9 +1,10 @@
 //! The demo's segmentation policy and virtual patch.
 
-use super::SITES;
-use crate::commands::policies::{path, show};
-use crate::commands::prelude::*;
 use anyhow::Context;
+
+use super::SITES;
+use crate::commands::prelude::*;
+use crate::commands::segmentation::policies::{path, show};
 
 const POLICY: &str = "pumps";
 const HOME: &str = SITES[0].0;

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::net::IpAddr;
 
-use super::SITES;
+use wardmesh_simulator::{DemoGroup, Site};
+
 use super::feeds::SERVERS;
-use super::fleets;
 use super::people::Staff;
-use crate::commands::policies::show;
+use super::{SITES, fleets};
 use crate::commands::prelude::*;
-use crate::simulate::{DemoGroup, Site};
+use crate::commands::segmentation::policies::show;
 
 /// The third byte of each subnet, its name and its zone. The data centre has only the first.
 const SUBNETS: [(u8, &str, &str); 5] = [

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use super::protection::Protection;
 use crate::api::Client;
-use crate::commands::overview::DeviceCount;
 use crate::commands::prelude::*;
+use crate::commands::work::overview::DeviceCount;
 use crate::local::Mesh;
 use crate::output::text;
 

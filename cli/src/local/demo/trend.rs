@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use super::SITES;
 use crate::api::Client;
-use crate::commands::policies::show;
 use crate::commands::prelude::at;
+use crate::commands::segmentation::policies::show;
 
 const DAYS: u64 = 100;
 

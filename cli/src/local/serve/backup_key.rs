@@ -6,7 +6,7 @@ use super::Args;
 use super::backup_folder::has_plain_backups;
 use super::choices::Choices;
 use super::directory::{BACKUP_KEY, Directory};
-use crate::commands::snapshot::encryption::{new_key, public_key};
+use crate::commands::system::snapshot::encryption::{new_key, public_key};
 
 /// Gives choices without a key that of their recovery file, or else a new one for both.
 pub(super) fn provide(directory: &Directory, choices: &mut Choices) -> anyhow::Result<()> {

@@ -20,8 +20,8 @@ use super::choices::{Choices, recipients};
 use super::directory::RESTORED_FROM;
 use super::job::Outcome;
 use crate::commands::prelude::*;
-use crate::commands::snapshot::encryption::{Recipient, RecipientParser};
-use crate::commands::snapshot::save::{Destination, parse_span, report};
+use crate::commands::system::snapshot::encryption::{Recipient, RecipientParser};
+use crate::commands::system::snapshot::save::{Destination, parse_span, report};
 use crate::failure::Exit;
 
 const EVERY: &str = "24h";

@@ -14,8 +14,8 @@ use wardmesh_common::tls::key::fingerprints;
 use wardmesh_sensor::enrolment::is_due;
 
 use super::directory::{AUTHORITY, Directory};
-use crate::commands::certs;
 use crate::commands::prelude::*;
+use crate::commands::system::certs;
 
 /// The name of every CA that `serve` has created for its API.
 const ISSUER: &[u8] = b"wardmesh api";

@@ -14,8 +14,8 @@ use super::choices::{CERTIFICATE, Choices, IN_DATA, KEY, recipients};
 use super::controls::Controls;
 use super::directory::{BACKUP_KEY, HTTPS};
 use super::{backup_folder, backup_key, certificate, configs, sensor};
-use crate::commands::certs::parse_host;
 use crate::commands::prelude::*;
+use crate::commands::system::certs::parse_host;
 
 /// A shorter idle limit would leave no time to change it back.
 const IDLE_MIN: Duration = Duration::from_mins(2);

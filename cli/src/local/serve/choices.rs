@@ -11,7 +11,7 @@ use wardmesh_api::tls::TlsFiles;
 use super::Args;
 use super::directory::{CHOICES, Directory};
 use crate::commands::prelude::*;
-use crate::commands::snapshot::encryption::Recipient;
+use crate::commands::system::snapshot::encryption::Recipient;
 
 /// The start of a variable's value that names a file in the data directory.
 pub(super) const IN_DATA: &str = "$DATA/";

@@ -12,8 +12,8 @@ use wardmesh_common::atomic_file::{self, PRIVATE};
 use wardmesh_common::tls::authority::{Authority, AuthorityFiles};
 use wardmesh_node::backup;
 
-use crate::commands::certs;
 use crate::commands::prelude::*;
+use crate::commands::system::certs;
 
 pub(super) const SETTINGS: &str = "serve.toml";
 pub(super) const CHOICES: &str = "console.toml";

@@ -23,7 +23,7 @@ use super::job::Outcome;
 use super::settings::Settings;
 use super::{Running, backup_folder};
 use crate::commands::prelude::*;
-use crate::commands::snapshot::encryption;
+use crate::commands::system::snapshot::encryption;
 
 /// The file's name without `.age`. One that is set aside gets a time after it.
 pub(super) const STEM: &str = "recovery-wardmesh";

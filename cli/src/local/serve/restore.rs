@@ -13,7 +13,7 @@ use super::directory::{
 };
 use super::recovery::{Contents, SENSOR_KEYS, STEM};
 use crate::commands::prelude::*;
-use crate::commands::snapshot::encryption::{COPY_PREFIX, Opened};
+use crate::commands::system::snapshot::encryption::{COPY_PREFIX, Opened};
 
 #[derive(clap::Args, Debug)]
 #[command(next_help_heading = "Restore")]

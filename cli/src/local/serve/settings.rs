@@ -10,8 +10,8 @@ use super::Args;
 use super::addresses::{self, API_PORT};
 use super::choices::Choices;
 use super::directory::{AUTHORITY, Directory, NODE_DATA, SETTINGS, TOKEN};
-use crate::commands::analyze::DEFAULT_SITE;
 use crate::commands::prelude::*;
+use crate::local::analyze::DEFAULT_SITE;
 use crate::local::ports;
 
 const INGEST_PORT: u16 = 4433;

@@ -7,8 +7,8 @@ use wardmesh_query::backend::machine::Fault;
 
 use super::Running;
 use super::job::Outcome;
-use crate::commands::advisories::Update;
 use crate::commands::prelude::*;
+use crate::commands::vulnerabilities::advisories::Update;
 
 const INTERVAL: Duration = Duration::from_hours(24);
 

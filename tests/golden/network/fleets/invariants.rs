@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use wardmesh_cli::simulate::{End, Exchange};
 use wardmesh_common::event::{Attribute, EventKind, Party};
 use wardmesh_common::net::MacAddress;
 use wardmesh_common::random::SplitMix64;
 use wardmesh_common::testkit::sized;
 use wardmesh_common::time::Timestamp;
+use wardmesh_simulator::{End, Exchange};
 
 use super::*;
 use crate::inspected::capture;

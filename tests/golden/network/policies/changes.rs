@@ -1,7 +1,7 @@
 //! Random ordinary changes after an approval, and every port from outside care.
 
-use wardmesh_cli::simulate::{Episode, Scenario, View};
 use wardmesh_common::testkit::sized;
+use wardmesh_simulator::{Episode, Scenario, View};
 use wardmesh_tests::draw::Draw;
 
 use super::acl::{Acl, Flow, flow};

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use wardmesh_cli::simulate::{Scenario, View};
+use wardmesh_simulator::{Scenario, View};
 
 use super::*;
 use crate::inspected::{shared, shared_captures};

@@ -1,6 +1,6 @@
 //! A patient in the protocols of Windows: files and shares, accounts, a directory, a comment.
 
-use wardmesh_cli::simulate::End::{Client, Server};
+use wardmesh_simulator::End::{Client, Server};
 
 use super::{ADDRESS, NAME, PATIENT, Said};
 

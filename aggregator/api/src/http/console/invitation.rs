@@ -10,10 +10,9 @@ use wardmesh_console::enrolment::{self, EnrolmentForm};
 use super::HOME;
 use super::sign_in::{Visit, complete};
 use crate::Api;
+use crate::access::invitations::{Enrolment, Open, PAGE};
 use crate::access::principal::Principal;
-use crate::http::problem::Problem;
-use crate::http::problem::Reply;
-use crate::query::invitations::{Enrolment, Open, PAGE};
+use crate::http::problem::{Problem, Reply};
 use crate::query::{Error, ErrorKind};
 
 pub(super) fn routes() -> Router<Api> {

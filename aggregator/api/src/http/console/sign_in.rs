@@ -16,15 +16,13 @@ use wardmesh_console::sign_in::SignIn;
 
 use super::{HOME, oidc};
 use crate::Api;
-use crate::access::derive;
-use crate::access::hash;
+use crate::access::accounts::Claimed;
 use crate::access::principal::{Principal, Proof};
+use crate::access::{derive, hash};
 use crate::http::auth::bearer;
-use crate::http::body::ANONYMOUS_WITHIN;
-use crate::http::body::BODY_LENGTH_MAX;
+use crate::http::body::{ANONYMOUS_WITHIN, BODY_LENGTH_MAX};
 use crate::http::problem::{Problem, kinds};
 use crate::http::session::COOKIE;
-use crate::query::accounts::Claimed;
 
 const PAGE: &str = "/console/sign-in";
 

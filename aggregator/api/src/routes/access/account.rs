@@ -1,21 +1,19 @@
 //! `/account`: a person's own password, second factor and personal tokens.
 
+use std::time::Duration;
+
+use axum::http::HeaderMap;
+use wardmesh_common::id::TenantId;
+use wardmesh_domain::documents::{Holder, PROVIDER_PREFIX, Person};
+use wardmesh_domain::state::resources::credentials::{Credential, Grant, Role};
+
 use super::credentials::{CredentialCreated, CredentialView, expiry, issue};
 use super::people::view::{InvitationView, PersonView, show_link};
-use super::prelude::*;
-use crate::access::principal::Principal;
-use crate::access::principal::token_id;
+use crate::access::accounts::Claimed;
+use crate::access::principal::{Principal, token_id};
 use crate::http::body::AnonymousBody;
 use crate::query::ErrorKind;
-use crate::query::accounts::Claimed;
-use axum::http::HeaderMap;
-use std::time::Duration;
-use wardmesh_common::id::TenantId;
-use wardmesh_domain::documents::Holder;
-use wardmesh_domain::documents::PROVIDER_PREFIX;
-use wardmesh_domain::documents::Person;
-use wardmesh_domain::state::resources::credentials::Role;
-use wardmesh_domain::state::resources::credentials::{Credential, Grant};
+use crate::routes::prelude::*;
 
 /// The default and the longest lifetime of a personal token. The identity provider is not asked again while one lasts.
 const LOCAL_TTL: (&str, &str) = ("30d", "90d");

@@ -18,7 +18,7 @@ operations! {
 }
 
 /// The permission to read the log.
-pub(super) const PERMIT: Permit = OPERATIONS.own[0].permit;
+pub(crate) const PERMIT: Permit = OPERATIONS.own[0].permit;
 
 /// An audit log entry.
 #[derive(Debug, Serialize, ToSchema)]
@@ -86,7 +86,7 @@ impl DeedView {
 }
 
 /// The node's audit files, unless it is still fetching them. `retained` is the number of the state's oldest entry.
-pub(super) fn files(api: &Api, retained: u64) -> Result<Option<&AuditFiles>, Problem> {
+pub(crate) fn files(api: &Api, retained: u64) -> Result<Option<&AuditFiles>, Problem> {
     let files = api.backend.store().and_then(Store::audit);
     if files.is_some_and(|files| files.awaits_peers(retained)) {
         let detail = "This node is still fetching older audit entries from the others.";
@@ -95,7 +95,7 @@ pub(super) fn files(api: &Api, retained: u64) -> Result<Option<&AuditFiles>, Pro
     Ok(files)
 }
 
-pub(super) fn unreadable(cause: &std::io::Error) -> Problem {
+pub(crate) fn unreadable(cause: &std::io::Error) -> Problem {
     Problem::new(&kinds::UNAVAILABLE, format!("The audit log cannot be read: {cause}.")).hint(
         "If a file is damaged, move it away and restart the node, which fetches it from another.",
     )

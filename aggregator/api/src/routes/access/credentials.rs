@@ -275,7 +275,7 @@ pub(super) fn read_role(word: &str) -> Result<Role, Problem> {
 }
 
 /// The end of a token with a lifetime such as `30d`.
-pub(super) fn expiry(ttl: &str, now: Timestamp) -> Result<Timestamp, Problem> {
+pub(crate) fn expiry(ttl: &str, now: Timestamp) -> Result<Timestamp, Problem> {
     let ttl = span(ttl).filter(|ttl| !ttl.is_zero() && ttl.as_secs() <= TTL_DAYS_MAX * 86_400);
     let what =
         format!("'ttl' must be a positive duration such as 12h or 30d, at most {TTL_DAYS_MAX}d");

@@ -8,10 +8,10 @@ use axum::http::HeaderMap;
 use wardmesh_domain::documents::{Person, Typed};
 
 use super::credentials::read_role;
-use super::prelude::*;
+use crate::access::people::changes::Changed;
+use crate::access::people::{read_address, read_name, read_teams};
 use crate::http::choices::Roles;
-use crate::query::people::changes::Changed;
-use crate::query::people::{read_address, read_name, read_teams};
+use crate::routes::prelude::*;
 use view::{InvitationView, PersonDetail, PersonView, show_link};
 
 operations! {

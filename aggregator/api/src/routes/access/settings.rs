@@ -1,11 +1,10 @@
 //! `/access`: this node's settings for access control, and the stricter ones that are recommended.
 
-use super::prelude::*;
+use wardmesh_domain::documents::{Account, BackupSchedule, LatestBackup};
+
 use crate::access::AccountKey;
-use crate::query::secret_review::review_secrets;
-use wardmesh_domain::documents::Account;
-use wardmesh_domain::documents::BackupSchedule;
-use wardmesh_domain::documents::LatestBackup;
+use crate::query::system::secret_review::review_secrets;
+use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/access" => show: OVERSEE, Tenant, Page, Seconds, Never, Bearer;

@@ -114,12 +114,12 @@ fn after(parameters: &Parameters<'_>) -> Result<Option<EventRef>, Problem> {
     read.map(Some).map_err(|cause: NotAnEventRef| Problem::parameter("after", cause))
 }
 
-pub(super) fn key(at: EventRef) -> Vec<u8> {
+pub(crate) fn key(at: EventRef) -> Vec<u8> {
     let (index, ordinal, position) = (at.index, at.ordinal, at.position);
     [&index.to_be_bytes()[..], &ordinal.to_be_bytes(), &position.to_be_bytes()].concat()
 }
 
-pub(super) fn read_key(key: &[u8]) -> Option<EventRef> {
+pub(crate) fn read_key(key: &[u8]) -> Option<EventRef> {
     let (index, rest) = key.split_first_chunk::<8>()?;
     let (ordinal, rest) = rest.split_first_chunk::<4>()?;
     Some(EventRef {

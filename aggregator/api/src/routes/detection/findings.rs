@@ -22,7 +22,7 @@ mod triage;
 mod view;
 
 use packets::FindingPackets;
-pub(super) use view::FindingView;
+pub(crate) use view::FindingView;
 
 operations! {
     GET "/api/v1/findings" => list: SEE, Sites, Page, Seconds, List, Bearer;

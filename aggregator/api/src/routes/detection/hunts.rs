@@ -10,7 +10,7 @@ use crate::routes::prelude::*;
 mod request;
 mod view;
 
-use crate::query::hunts::Runner;
+use crate::query::detection::hunts::Runner;
 use request::{Indicators, NewHunt};
 use view::HuntView;
 
@@ -61,7 +61,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     request_body = NewHunt,
     responses((status = 202, body = HuntView)))]
 async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
-    let permit = crate::query::hunts::permit(&api)?;
+    let permit = crate::query::detection::hunts::permit(&api)?;
     let read = aside(move || {
         let request: NewHunt = wardmesh_files::json(&bytes)
             .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))?;

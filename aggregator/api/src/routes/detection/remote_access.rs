@@ -5,11 +5,11 @@ use wardmesh_domain::state::resources::remote_access::VendorKey;
 use wardmesh_inventory::flows::TOTALS_MAX;
 use wardmesh_store::rollups::Grain;
 
-use super::flows::view::{HostView, Hosts, direction};
-use super::flows::{span, wanted};
 use crate::http::choices::{RemoteTools, SessionStatuses};
 use crate::http::reuse::reused;
 use crate::http::traffic::{SpanParameters, ranked, searched};
+use crate::routes::inventory::flows::view::{HostView, Hosts, direction};
+use crate::routes::inventory::flows::{span, wanted};
 use crate::routes::prelude::*;
 
 mod vendors;

@@ -9,7 +9,7 @@ use wardmesh_vulnerabilities::exposures::Matcher;
 
 use crate::http::conditional::Tag;
 use crate::http::page::{LIMIT_MAX, Page};
-use crate::query::units::AnyDevice;
+use crate::query::inventory::units::AnyDevice;
 use crate::routes::prelude::*;
 
 mod annotations;
@@ -19,7 +19,7 @@ mod change;
 mod classification;
 mod facets;
 mod fields;
-pub(super) mod filter;
+pub(crate) mod filter;
 mod history;
 pub(super) mod import;
 mod label_rules;

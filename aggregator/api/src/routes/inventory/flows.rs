@@ -9,17 +9,17 @@ use wardmesh_store::rollups::{DAY, Grain, Query, floor};
 use wardmesh_vulnerabilities::exposures::{Selection, Standing};
 
 use self::view::{FlowView, Hosts};
-use super::events::{key, read_key};
 use crate::http::choices::{Buckets, FlowOrders};
 use crate::http::page::Paging;
 use crate::http::traffic::without_data;
-use crate::query::traffic::ArchivedFlows;
+use crate::query::inventory::traffic::ArchivedFlows;
+use crate::routes::detection::events::{key, read_key};
 use crate::routes::prelude::*;
 
 mod community_ids;
 mod groups;
 mod pairs;
-pub(super) mod view;
+pub(crate) mod view;
 
 /// The time for which one page reads the archive.
 const SCAN_MAX: Duration = Duration::from_secs(5);
@@ -36,7 +36,7 @@ operations! {
 }
 
 /// The devices that the filters select; `None` without such a filter.
-pub(super) async fn wanted(
+pub(crate) async fn wanted(
     api: &Api,
     asked: &Asked,
     parameters: &Parameters<'_>,
@@ -63,7 +63,7 @@ pub(super) async fn wanted(
 }
 
 /// Reads `site`, `since` and `until`. Relative times stay those of the first page.
-pub(super) fn span(
+pub(crate) fn span(
     api: &Api,
     asked: &Asked,
     parameters: &Parameters<'_>,

@@ -2,7 +2,7 @@
 
 use wardmesh_inventory::look_alikes::Wording;
 
-use crate::query::look_alikes::{self, Counted, NewAnswer, word};
+use crate::query::inventory::look_alikes::{self, Counted, NewAnswer, word};
 use crate::routes::prelude::*;
 
 operations! {

@@ -7,7 +7,7 @@ use wardmesh_domain::state::inventory::networks::{Network, NetworkChange, SiteNe
 use wardmesh_inventory::networks::list::{Draft, prefix};
 
 use crate::http::body::{Change, given};
-use crate::query::networks::commit;
+use crate::query::inventory::networks::commit;
 use crate::routes::prelude::*;
 
 pub(super) mod change;

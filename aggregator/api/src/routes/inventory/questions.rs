@@ -2,16 +2,17 @@
 
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
-use wardmesh_query::questions::look_alikes::KIND as LOOK_ALIKES;
-use wardmesh_query::questions::products::NONE;
-use wardmesh_query::questions::{self, Question, Write};
+use wardmesh_query::inventory::questions::look_alikes::KIND as LOOK_ALIKES;
+use wardmesh_query::inventory::questions::products::NONE;
+use wardmesh_query::inventory::questions::{self, Question, Write};
 
 use self::group::GroupView;
 use crate::access::hash;
 use crate::http::choices::{QuestionKinds, not_among};
+use crate::query::Error;
+use crate::query::inventory::look_alikes;
 use crate::query::long_reads::Weighed;
 use crate::query::requester::Requester;
-use crate::query::{Error, look_alikes};
 use crate::routes::prelude::*;
 
 mod group;

@@ -5,11 +5,10 @@ use sha2::{Digest, Sha256};
 use wardmesh_domain::state::detection::views::Listing;
 use wardmesh_domain::state::resources::segmentation::{DeviceGroup, GroupChange, GroupSettings};
 
-use super::credentials::expiry;
 use crate::access::draw;
 use crate::query::access::origins::group_token_id;
-use crate::query::lists::from_stored;
-use crate::query::lists::stored_terms;
+use crate::query::lists::{from_stored, stored_terms};
+use crate::routes::access::credentials::expiry;
 use crate::routes::prelude::*;
 mod feed;
 mod members;

@@ -9,18 +9,17 @@ use axum::body::Body;
 use axum::http::{HeaderValue, header};
 use futures::stream;
 use tokio::sync::OwnedSemaphorePermit;
-use wardmesh_domain::documents::BackupSchedule;
-use wardmesh_domain::documents::LatestBackup;
+use wardmesh_domain::documents::{BackupSchedule, LatestBackup};
 use wardmesh_domain::state::resources::documents::Change;
 use wardmesh_store::audit::AuditBundle;
 use wardmesh_store::rollups::Bundle;
 
-use super::audit;
 use super::members::built;
 use crate::backend::Backup;
 use crate::http::body;
 use crate::query::consistency::RETRY;
-use crate::query::traffic::rebuilding;
+use crate::query::inventory::traffic::rebuilding;
+use crate::routes::access::audit;
 use crate::routes::prelude::*;
 
 operations! {

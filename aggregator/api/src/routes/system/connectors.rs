@@ -12,9 +12,8 @@ use wardmesh_domain::state::detection::alerts::Alerts;
 use wardmesh_domain::state::resources::connectors::{Connector, Settings, Source};
 
 use super::sinks::{choice, secret_change, store_secret};
+use crate::query::system::connectors::{self, SyncResult};
 use crate::routes::prelude::*;
-
-use crate::query::connectors::{self, SyncResult};
 
 operations! {
     GET "/api/v1/connectors" => list: INTEGRATE, Tenant, Page, Seconds, List, Bearer;

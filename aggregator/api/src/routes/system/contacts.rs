@@ -19,7 +19,7 @@ operations! {
 /// A desk or person to call. At least one of `phone` and `email` is required.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(super) struct SiteContact {
+pub(crate) struct SiteContact {
     /// Staff group.
     #[schema(inline, value_type = Teams)]
     role: String,
@@ -47,7 +47,7 @@ impl SiteContact {
         Self { role: team.to_string(), name, phone, email }
     }
 
-    pub(super) fn at_site(view: &View<'_>, id: &str) -> Result<Vec<Self>, Problem> {
+    pub(crate) fn at_site(view: &View<'_>, id: &str) -> Result<Vec<Self>, Problem> {
         let site = view.sites().find(|site| site.id.as_str() == id);
         let site = site.ok_or_else(|| Problem::no_such("site", id))?;
         Ok(view.contacts(site).iter().map(Self::of).collect())

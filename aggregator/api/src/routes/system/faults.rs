@@ -1,7 +1,7 @@
 //! `GET /faults`: the cluster's times, and the checks that do not pass.
 
 use crate::http::permits::{OVERSEE, Permit, Reach};
-use crate::query::faults::Fault;
+use crate::query::system::faults::Fault;
 use crate::routes::prelude::*;
 
 operations! {

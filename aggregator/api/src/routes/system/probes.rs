@@ -3,15 +3,14 @@
 use std::fmt::Write;
 
 use axum::http::header;
-
-use crate::backend::Check;
-use crate::http::problem::ProblemBody;
-use crate::metrics::Metrics;
 use wardmesh_common::id::TenantId;
+use wardmesh_query::system::metrics::Metrics;
 
 use crate::access::principal::Principal;
-use crate::query::metrics::with_faults;
-use crate::query::site_health::Now;
+use crate::backend::Check;
+use crate::http::problem::ProblemBody;
+use crate::query::system::metrics::with_faults;
+use crate::query::system::site_health::Now;
 use crate::routes::prelude::*;
 
 operations! {

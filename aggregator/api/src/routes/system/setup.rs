@@ -3,8 +3,8 @@
 use wardmesh_domain::documents::SkippedSteps;
 use wardmesh_domain::state::resources::documents::Change;
 
-use super::prelude::*;
 use crate::backend::machine::{MachineChange, MachineStatus};
+use crate::routes::prelude::*;
 
 const STEPS: [&str; 15] = [
     "site",

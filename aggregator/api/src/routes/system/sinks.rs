@@ -170,7 +170,7 @@ struct SinkTest {
     note: Option<&'static str>,
 }
 
-pub(super) fn choice<T: Copy>(
+pub(crate) fn choice<T: Copy>(
     text: &str,
     all: &[T],
     word: fn(T) -> &'static str,

@@ -125,7 +125,7 @@ fn permitted_filter(
     let sites: Vec<_> = parameters.all("site").collect();
     let filter = filter(&api.view(asked), &topics, parameters.one("min_severity")?, &sites);
     let mut filter = filter.map_err(|(name, cause)| Problem::parameter(name, cause))?;
-    match super::audit::PERMIT.check(&asked.principal) {
+    match crate::routes::access::audit::PERMIT.check(&asked.principal) {
         Ok(()) if topics.is_empty() => filter.topics.push(Topic::Audit),
         Err(denied) if filter.topics.contains(&Topic::Audit) => return Err(denied),
         _ => {}

@@ -15,7 +15,7 @@ mod software;
 mod treat;
 mod view;
 
-pub(super) use coverage::coverage;
+pub(crate) use coverage::coverage;
 pub(super) use equipment::{EquipmentView, with_equipment};
 pub(super) use matrix::{SiteCounts, counts};
 pub(super) use models::read_model;

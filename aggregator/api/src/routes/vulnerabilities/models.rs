@@ -1,7 +1,7 @@
 //! `/models`: what is known about a model, whether or not the hospital owns it.
 
 use crate::http::openapi::IntoParams;
-use crate::query::models::{self, ModelReview, Named};
+use crate::query::vulnerabilities::models::{self, ModelReview, Named};
 use crate::routes::prelude::*;
 
 mod firmware;

@@ -1,13 +1,13 @@
 //! `/risks`: devices and remedies, ranked by risk.
 
-use wardmesh_query::device_search::{Filter, Order, Position};
+use wardmesh_query::inventory::device_search::{Filter, Order, Position};
 use wardmesh_vulnerabilities::exposures::Urgency;
 use wardmesh_vulnerabilities::risk::Kind;
 
 use crate::http::choices::ActionOrders;
 use crate::http::coverage::CoverageView;
 use crate::http::page::{Paging, Rows};
-use crate::routes::devices::filter::FilterParameters;
+use crate::routes::inventory::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
 
 mod rates;
@@ -26,7 +26,8 @@ operations! {
 fn read(api: &Api, asked: &Asked, paging: &Paging) -> Result<Filter, Problem> {
     let parameters = asked.parameters();
     let mut filter = paging.device_filter(&parameters, &api.view(asked))?;
-    filter.external = filter.external.or(crate::query::device_filter::external(&filter.terms));
+    filter.external =
+        filter.external.or(crate::query::inventory::device_filter::external(&filter.terms));
     filter.with_unseen |= parameters.one("seen")?.is_none();
     filter.without_retired = true;
     Ok(filter)

@@ -5,8 +5,8 @@ use wardmesh_inventory::scanner_exports::Scanner;
 use wardmesh_vulnerabilities::scans;
 
 use crate::http::stream::LongFile;
-use crate::query::equipment_import::commit;
-use crate::query::scan_import::{ImportedScan, Request, run};
+use crate::query::inventory::equipment_import::commit;
+use crate::query::vulnerabilities::scan_import::{ImportedScan, Request, run};
 use crate::routes::prelude::*;
 
 operations! {

@@ -1,10 +1,11 @@
 //! `/activity`: who changed what, for every role.
 
-use super::prelude::*;
-use crate::http::page::take;
-use crate::query::activity::{self, Activity};
-use crate::query::format::given;
 use std::collections::BTreeSet;
+
+use crate::http::page::take;
+use crate::query::format::given;
+use crate::query::work::activity::{self, Activity};
+use crate::routes::prelude::*;
 
 /// Audit entries that one page looks at.
 const LOOKS_MAX: usize = 10_000;

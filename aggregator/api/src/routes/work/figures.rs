@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::resources::risk_history::{DAYS_MAX, day};
 
-use super::prelude::*;
-use crate::query::figures::history::{self, Day};
-use crate::query::figures::members::{self, Members, WEEK_DAYS};
-use crate::query::figures::{FIGURES, Measured, QUARTER_DAYS, measure};
+use crate::query::work::figures::history::{self, Day};
+use crate::query::work::figures::members::{self, Members, WEEK_DAYS};
+use crate::query::work::figures::{FIGURES, Measured, QUARTER_DAYS, measure};
+use crate::routes::prelude::*;
 
 mod changes;
 
@@ -106,7 +106,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     }
     let figures = FIGURES.iter().zip(measured).map(|(figure, measured)| {
         let counted =
-            sites.iter().filter(|_| figure.key != crate::query::figures::DAYS_TO_REMEDIATE);
+            sites.iter().filter(|_| figure.key != crate::query::work::figures::DAYS_TO_REMEDIATE);
         let with_listed = measured.with_listed.as_deref();
         let sites = counted.map(|(id, days)| {
             let here = |one: &Measured| one.by_site.get(id).copied().unwrap_or(0);

@@ -4,14 +4,14 @@ use std::borrow::Cow;
 
 use wardmesh_domain::state::detection::work::{Progress, Task, WorkItem};
 use wardmesh_inventory::cmms::unseen::Unseen;
-use wardmesh_query::work::progress::SELECTION_PREFIX;
+use wardmesh_query::work::items::progress::SELECTION_PREFIX;
 use wardmesh_vulnerabilities::exposures::Urgency;
 
 use crate::http::choices::WorkStatuses;
 use crate::http::page::Taken;
 use crate::query::format::given;
-use crate::query::tickets::{Subject, TicketView};
-use crate::query::work;
+use crate::query::work::items;
+use crate::query::work::tickets::{Subject, TicketView};
 use crate::routes::prelude::*;
 
 mod acceptances;
@@ -89,7 +89,7 @@ struct WorkView {
 
 /// The open work item of an action.
 #[derive(Debug, Serialize, ToSchema)]
-pub(super) struct ActionWork {
+pub(crate) struct ActionWork {
     /// Its number.
     id: u64,
     /// `open` or `overdue`.
@@ -107,7 +107,7 @@ pub(super) struct ActionWork {
 }
 
 impl ActionWork {
-    pub(super) fn of(view: &View<'_>, item: &WorkItem) -> Self {
+    pub(crate) fn of(view: &View<'_>, item: &WorkItem) -> Self {
         let (done, total) = item.tally();
         Self {
             id: item.number,
@@ -256,9 +256,9 @@ async fn page_of(api: &Api, request: &ListRequest) -> Result<Taken<WorkView>, Pr
             || parameters.all(name).any(|one| one.trim().eq_ignore_ascii_case(value))
     };
     let wanted = view.work_items().filter(|item| {
-        let is_here = work::is_at(item, &sites);
+        let is_here = items::is_at(item, &sites);
         let has_status = |word: &&str| match *word {
-            "overdue" => item.is_overdue(view.at()) && work::is_left_at(item, &sites),
+            "overdue" => item.is_overdue(view.at()) && items::is_left_at(item, &sites),
             word => item.closed_at.is_some() == (word == "closed"),
         };
         is_here

@@ -4,12 +4,12 @@ use wardmesh_domain::state::detection::sinks::Topic;
 use wardmesh_domain::state::detection::views::{Listing, SavedView, Schedule, Settings};
 use wardmesh_inventory::utilisation::{Calendar, DAYS};
 
-use super::sinks::choice;
 use crate::http::choices::Listings;
 use crate::query::lists::{ListQuery, Want, from_stored, may_list_people};
 use crate::query::parameters::StoredQuery;
-use crate::query::saved_views::deliver;
+use crate::query::work::saved_views::deliver;
 use crate::routes::prelude::*;
+use crate::routes::system::sinks::choice;
 
 const QUERY_BYTES_MAX: usize = 4_096;
 

@@ -111,7 +111,7 @@ impl Ward {
 
     async fn follow_up(&self) {
         let api = Api::new(Arc::clone(&self.1) as _);
-        crate::query::follow_up::run(&api, &api).await;
+        crate::query::work::follow_up::run(&api, &api).await;
     }
 
     async fn figure(&self, key: &str) -> Value {

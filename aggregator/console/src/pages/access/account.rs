@@ -2,13 +2,13 @@
 
 use axum::response::{IntoResponse, Redirect};
 
-use super::parts;
+use crate::pages::parts;
 use crate::prelude::*;
 
 /// Forms that come back after an error leave out fields with `secret` in their name.
 const CODE: &str = "secret_code";
 
-pub(super) fn routes() -> Router {
+pub(crate) fn routes() -> Router {
     Router::new()
         .route("/console/account", get(show))
         .route("/console/account/password", post(change_password))
@@ -75,7 +75,7 @@ async fn show(page: Page) -> Reply {
                     (ui::fact("Role", ui::label(&account["roles"].plain())))
                     (ui::fact("Sites", parts::scope(&page, &account["sites"])))
                     (ui::fact("Teams", account["teams"].plain()))
-                    (super::admin::people::issued(&account))
+                    (super::people::issued(&account))
                     (ui::fact("Recovery codes left", account["recovery_codes"].plain()))
                 }
             }))

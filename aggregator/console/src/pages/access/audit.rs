@@ -4,7 +4,7 @@ use crate::prelude::*;
 
 const FILTERS: [(&str, &str); 3] = [("by", "User"), ("what", "Action"), ("about", "Target ID")];
 
-pub(super) async fn list(page: Page) -> Reply {
+pub(crate) async fn list(page: Page) -> Reply {
     let names = FILTERS.map(|(name, _)| name);
     let source = page.forward(Link::api("/audit"), &names);
     let entries = page.list(source.clone()).await?;
@@ -29,7 +29,7 @@ pub(super) async fn list(page: Page) -> Reply {
                 td.anywhere { code { (entry["detail"].text()) } @if let Some(reason) = entry["reason"].as_str() { small { "Reason: " (reason) } } }
             }
         });
-    super::render(
+    crate::pages::system::render(
         &page,
         "Audit log",
         "Changes, exports and denied requests at all sites, newest first. The export includes the hash chain.",

@@ -2,8 +2,8 @@
 
 use super::tokens::ROLES;
 use crate::pages::lists::{List, PEOPLE};
-use crate::pages::owners::Owners;
 use crate::pages::parts;
+use crate::pages::work::owners::Owners;
 use crate::prelude::*;
 
 const LEAD: &str =
@@ -24,7 +24,7 @@ fn read_teams(form: &Form) -> Value {
     form.get("teams").split(',').map(str::trim).filter(|team| !team.is_empty()).collect()
 }
 
-pub(super) async fn list(page: Page) -> Reply {
+pub(crate) async fn list(page: Page) -> Reply {
     let people = List::read(&page, &PEOPLE).await?;
     let access = page.optional(Link::api("/access")).await?;
     let actions = people.actions(&[]).await?;
@@ -41,7 +41,7 @@ pub(super) async fn list(page: Page) -> Reply {
             button.primary { "Create invitation" }
         },
     );
-    let reply = super::render_with(
+    let reply = crate::pages::system::render_with(
         &page,
         "People",
         LEAD,
@@ -51,7 +51,7 @@ pub(super) async fn list(page: Page) -> Reply {
             @if access["local_accounts"] == false {
                 p.muted { "To invite people, give every node the same key file as " code { "http.account_key" } "." }
             } @else if page.may("POST", "/people") {
-                (super::adder("Invite a person", &people.answer, form))
+                (crate::pages::system::adder("Invite a person", &people.answer, form))
             }
             @if !access["recommendations"].items().is_empty() {
                 (ui::card("Recommended settings", html! {
@@ -66,7 +66,7 @@ pub(super) async fn list(page: Page) -> Reply {
 
 fn show_link(page: &Page, name: &str, invitation: &Value) -> Reply {
     let advice = html! { "Give it only to this person. It works once, until " (ui::time(&invitation["until"])) (with_notes(".", invitation)) };
-    super::render(
+    crate::pages::system::render(
         page,
         "People",
         LEAD,
@@ -74,13 +74,13 @@ fn show_link(page: &Page, name: &str, invitation: &Value) -> Reply {
     )
 }
 
-pub(super) async fn invite(page: Page, form: Form) -> Reply {
+pub(crate) async fn invite(page: Page, form: Form) -> Reply {
     let mut person = parts::filled(&form, &["name", "address", "role"]);
     (person["sites"], person["teams"]) = (json!(form.all("sites")), read_teams(&form));
     show_link(&page, form.get("name"), &page.send("POST", Link::api("/people"), &person).await?)
 }
 
-pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
+pub(crate) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     let person = &page.get(Link::api("/people").join(&id)).await?;
     let is_local = person["method"] == "password";
     let is_disabled = person["state"] == "disabled";
@@ -237,20 +237,20 @@ fn with_notes(message: &str, answer: &Value) -> String {
         .fold(message.to_owned(), |text, note| format!("{text} {}", note.text()))
 }
 
-pub(super) async fn hand_over(page: Page, Path(id): Path<String>, form: Form) -> Reply {
+pub(crate) async fn hand_over(page: Page, Path(id): Path<String>, form: Form) -> Reply {
     let successors = parts::filled(&form, &["work_to", "tokens_to"]);
     let answer =
         page.send("POST", Link::api("/people").join(id).join("hand-over"), &successors).await?;
     page.done(page.back(), &with_notes("", &answer))
 }
 
-pub(super) async fn join(page: Page, Path(id): Path<String>, form: Form) -> Reply {
+pub(crate) async fn join(page: Page, Path(id): Path<String>, form: Form) -> Reply {
     let account = parts::filled(&form, &["account"]);
     let answer = page.send("POST", Link::api("/people").join(id).join("join"), &account).await?;
     page.done(page.back(), &with_notes("Joined.", &answer))
 }
 
-pub(super) async fn update(page: Page, Path(id): Path<String>, form: Form) -> Reply {
+pub(crate) async fn update(page: Page, Path(id): Path<String>, form: Form) -> Reply {
     let (change, message) = match form.get("disabled") {
         "true" => {
             (json!({"disabled": true}), "Disabled. The sessions and personal tokens have ended.")
@@ -269,7 +269,7 @@ pub(super) async fn update(page: Page, Path(id): Path<String>, form: Form) -> Re
     page.done(page.back(), &with_notes(message, &answer))
 }
 
-pub(super) async fn reset(page: Page, Path(id): Path<String>, _: Form) -> Reply {
+pub(crate) async fn reset(page: Page, Path(id): Path<String>, _: Form) -> Reply {
     show_link(
         &page,
         &id,

@@ -14,7 +14,7 @@ pub(super) const ROLES: [(&str, &str); 7] = [
 ];
 const LEAD: &str = "A token signs in to the console or the API with one role.";
 
-pub(super) async fn list(page: Page) -> Reply {
+pub(crate) async fn list(page: Page) -> Reply {
     let tokens = page.list(Link::api("/credentials")).await?;
     let table = Table::new("Tokens")
         .columns(&["Holder", "Role", "Sites", "Last used", "Expires", "Status"])
@@ -45,11 +45,11 @@ pub(super) async fn list(page: Page) -> Reply {
         button.primary { "Create token" }
     });
     let sessions = sessions(&page).await?;
-    super::render(
+    crate::pages::system::render(
         &page,
         "Tokens",
         LEAD,
-        html! { (table) (super::adder("Create a token", &tokens, form)) (sessions) },
+        html! { (table) (crate::pages::system::adder("Create a token", &tokens, form)) (sessions) },
     )
 }
 
@@ -69,14 +69,14 @@ async fn sessions(page: &Page) -> Result<Html, Failure> {
     Ok(ui::card_with("Console sessions", more, table))
 }
 
-pub(super) async fn create(page: Page, form: Form) -> Reply {
+pub(crate) async fn create(page: Page, form: Form) -> Reply {
     let mut request = parts::filled(&form, &["name", "role", "ttl"]);
     if !form.all("sites").is_empty() {
         request["sites"] = json!(form.all("sites"));
     }
     let token = page.send("POST", Link::api("/credentials"), &request).await?;
     let advice = html! { "It expires on " (ui::time(&token["until"])) "." };
-    super::render(
+    crate::pages::system::render(
         &page,
         "Tokens",
         LEAD,
@@ -89,12 +89,12 @@ pub(super) async fn create(page: Page, form: Form) -> Reply {
     )
 }
 
-pub(super) async fn revoke(page: Page, Path(id): Path<String>, _: Form) -> Reply {
+pub(crate) async fn revoke(page: Page, Path(id): Path<String>, _: Form) -> Reply {
     page.send("DELETE", Link::api("/credentials").join(id), &Value::Null).await?;
     page.done(page.back(), "Token revoked.")
 }
 
-pub(super) async fn end_session(page: Page, Path(id): Path<String>, _: Form) -> Reply {
+pub(crate) async fn end_session(page: Page, Path(id): Path<String>, _: Form) -> Reply {
     page.send("DELETE", Link::api("/sessions").join(id), &Value::Null).await?;
     page.done(page.back(), "Session ended.")
 }

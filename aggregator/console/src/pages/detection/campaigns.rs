@@ -5,7 +5,7 @@ mod timeline;
 use wardmesh_common::wording::is_rule;
 
 use super::findings::{self, finding};
-use super::parts;
+use crate::pages::parts;
 use crate::prelude::*;
 
 /// Findings that are read for a campaign's page.

@@ -4,7 +4,7 @@ use crate::prelude::*;
 
 mod debrief;
 
-pub(super) fn routes() -> Router {
+pub(crate) fn routes() -> Router {
     Router::new()
         .route("/console/drills", get(list).post(start))
         .route("/console/drills/{id}", get(show).post(answer))

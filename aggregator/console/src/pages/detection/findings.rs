@@ -8,9 +8,9 @@ mod record;
 mod response;
 mod suppressions;
 
-use super::lists::{FINDINGS, List};
-use super::owners::{self, Owners};
-use super::parts;
+use crate::pages::lists::{FINDINGS, List};
+use crate::pages::parts;
+use crate::pages::work::owners::{self, Owners};
 use crate::prelude::*;
 
 const STATUSES: [(&str, &str); 5] = [
@@ -38,7 +38,7 @@ pub(super) const VIEWS: [(&str, &str); 4] = [
 
 const VERDICTS: [&str; 3] = ["true_positive", "benign", "false_positive"];
 
-pub(super) fn routes() -> Router {
+pub(crate) fn routes() -> Router {
     Router::new()
         .route("/console/findings", get(queue).post(triage))
         .route("/console/findings/{id}", get(finding::show).post(response::update))
@@ -54,7 +54,7 @@ pub(super) fn routes() -> Router {
         .route("/console/findings/suppressions", get(suppressions::show).post(suppressions::create))
 }
 
-pub(super) fn status(finding: &Value) -> Html {
+pub(crate) fn status(finding: &Value) -> Html {
     let word = finding["status"].text();
     let known = STATUSES.iter().find(|(status, _)| *status == word);
     ui::badge(Tone::of(word), known.map_or(word, |(_, label)| label))
@@ -71,12 +71,12 @@ pub(crate) fn brief_source() -> Link {
 }
 
 /// Limits a list to the findings that still need a person.
-pub(super) fn pending(list: Link) -> Link {
+pub(crate) fn pending(list: Link) -> Link {
     list.and("status", "open").and("status", "ack").and("status", "in_progress")
 }
 
 /// A short list of findings on another page.
-pub(super) fn brief(page: &Page, name: &str, empty: &str, findings: &Value) -> Html {
+pub(crate) fn brief(page: &Page, name: &str, empty: &str, findings: &Value) -> Html {
     Table::new(name).columns(&["Severity", "Finding", "Status", "Last seen"]).empty(empty, "").rows(
         findings.items(),
         |finding| {
@@ -112,7 +112,7 @@ async fn queue(page: Page) -> Reply {
     let actions =
         list.actions(&[("Mine", owners::own(&page, page.link("/findings"), "assignee"))]).await?;
     let heading = Heading::new("Findings")
-        .lead(super::coverage::detection_gap(&page).await?)
+        .lead(crate::pages::vulnerabilities::coverage::detection_gap(&page).await?)
         .actions(html! {
             span.signal.neutral data-live-status aria-live="polite" { "Not live" }
             button.quiet type="button" data-live-pause { "Pause" }
@@ -132,7 +132,7 @@ async fn queue(page: Page) -> Reply {
     }))
 }
 
-pub(super) fn rules(page: &Page, list: &List<'_>, actions: Html) -> Reply {
+pub(crate) fn rules(page: &Page, list: &List<'_>, actions: Html) -> Reply {
     page.render(
         Heading::new("Findings").actions(actions),
         html! { (parts::tabs(page, "Rules", &VIEWS)) (list.whole()) },
@@ -165,7 +165,7 @@ async fn severity_counts(page: &Page, list: &List<'_>) -> Result<Counts, Failure
 }
 
 /// For a device that a finding's source only reached, whether it answered.
-pub(super) fn involvement(finding: &Value) -> &'static str {
+pub(crate) fn involvement(finding: &Value) -> &'static str {
     match finding["involvement"].text() {
         "answered" => " · reached this device, which answered",
         "reached" => " · reached this device, which did not answer",
@@ -202,7 +202,7 @@ pub fn title(finding: &Value) -> String {
     finding["display_title"].or(finding["title"].text()).to_owned()
 }
 
-pub(super) fn sites(page: &Page, finding: &Value) -> String {
+pub(crate) fn sites(page: &Page, finding: &Value) -> String {
     match finding["sites"].items().len() {
         ..3 => page.site_titles(&finding["sites"]),
         count => ui::plural(count as u64, "site"),
@@ -210,7 +210,7 @@ pub(super) fn sites(page: &Page, finding: &Value) -> String {
 }
 
 /// The end of a line about a finding: how many medical devices its source reached.
-pub(super) fn reach(finding: &Value) -> String {
+pub(crate) fn reach(finding: &Value) -> String {
     match finding["medical_reached_count"].number() {
         0 => String::new(),
         count => format!(" · reached {}", ui::plural(count, "medical device")),
@@ -218,13 +218,13 @@ pub(super) fn reach(finding: &Value) -> String {
 }
 
 /// The first advice of a pending incident. Empty for another finding.
-pub(super) fn first_step(finding: &Value) -> Html {
+pub(crate) fn first_step(finding: &Value) -> Html {
     let is_pending = !matches!(finding["status"].text(), "resolved" | "suppressed");
     let advice = finding["advice"].items().first().filter(|_| is_pending);
     html! { @if let Some(advice) = advice { small { b { "First: " } (advice["text"].text()) } } }
 }
 
-pub(super) fn title_cell(page: &Page, finding: &Value) -> Html {
+pub(crate) fn title_cell(page: &Page, finding: &Value) -> Html {
     let id = finding["id"].text();
     let title = title(finding);
     let suppress = page.may("POST", "/findings/triage").then(|| suppressions::link(finding));

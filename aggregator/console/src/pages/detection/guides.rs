@@ -19,7 +19,7 @@ const SECTIONS: [(&str, &str); 11] = [
     ("references", "References"),
 ];
 
-pub(super) fn routes() -> Router {
+pub(crate) fn routes() -> Router {
     Router::new().route("/console/guides", get(list)).route("/console/guides/{rule}", get(show))
 }
 

@@ -1,11 +1,11 @@
 //! Searches for indicators of compromise.
 
-use super::parts;
+use crate::pages::parts;
 use crate::prelude::*;
 
 const HITS_PER_PAGE: usize = 100;
 
-pub(super) fn routes() -> Router {
+pub(crate) fn routes() -> Router {
     Router::new()
         .route("/console/hunts", get(list))
         .form("/console/hunts", start, "POST /api/v1/hunts")

@@ -2,16 +2,17 @@
 
 use std::net::IpAddr;
 
-use super::{findings, period, segmentation};
+use crate::pages::detection::findings;
+use crate::pages::{period, segmentation};
 use crate::prelude::*;
 
 const HOLDERS_MAX: usize = 100;
 
-pub(super) fn routes() -> Router {
+pub(crate) fn routes() -> Router {
     Router::new().route("/console/addresses/{ip}", get(show))
 }
 
-pub(super) fn link(page: &Page, ip: &str) -> Html {
+pub(crate) fn link(page: &Page, ip: &str) -> Html {
     html! { @if ip.parse::<IpAddr>().is_ok() { a href=(period::keep(page, Link::console("/addresses").join(ip))) { (ip) } } @else { (ip) } }
 }
 
@@ -62,7 +63,7 @@ fn held<'a>(device: &'a Value, ip: &str) -> &'a Value {
 
 /// The terms for the findings in which the address took part during the period.
 fn finding_filter(ip: &str, period: &Link, pairs: &Value) -> String {
-    let mut terms = vec![super::lists::term("ip", ip)];
+    let mut terms = vec![crate::pages::lists::term("ip", ip)];
     if let Some(since) = pairs["meta"]["since"].as_str() {
         terms.push(format!("active:>={since}"));
     }

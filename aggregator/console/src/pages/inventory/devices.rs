@@ -9,21 +9,21 @@ mod fields;
 mod import;
 mod labels;
 mod list;
-pub(super) mod look_alikes;
-pub(super) mod pasted;
+pub(crate) mod look_alikes;
+pub(crate) mod pasted;
 mod service;
 mod switches;
 #[cfg(test)]
 mod tests;
 pub(super) mod utilisation;
 
-pub(super) use detail::version;
-pub(super) use service::RETIREMENT;
+pub(crate) use detail::version;
+pub(crate) use service::RETIREMENT;
 
-pub(super) fn routes() -> Router {
+pub(crate) fn routes() -> Router {
     Router::new()
         .route("/console/devices", get(list::show))
-        .route("/console/devices/export", get(super::lists::export::devices))
+        .route("/console/devices/export", get(crate::pages::lists::export::devices))
         .route("/console/devices/labels", post(labels::save_many))
         .route("/console/devices/fields", get(fields::show).post(fields::add_field))
         .route("/console/devices/fields/{name}/remove", post(fields::remove_field))
@@ -44,13 +44,13 @@ pub(super) fn routes() -> Router {
 }
 
 /// Adds listed equipment to a device filter, unless that chooses for itself or asks for silent devices.
-pub(super) fn with_listed(filter: Link) -> Link {
+pub(crate) fn with_listed(filter: Link) -> Link {
     let is_open = ["seen", "not_seen_since"].iter().all(|name| filter.value(name).is_empty());
     if is_open { filter.with("seen", "any") } else { filter }
 }
 
 /// Unlike the list, a saved view or an export without a `filter` has only seen devices by default.
-pub(super) fn only_seen_by_default(link: Link) -> Link {
+pub(crate) fn only_seen_by_default(link: Link) -> Link {
     if link.value("seen").is_empty() && link.value("filter").is_empty() {
         link.with("seen", true)
     } else {
@@ -59,7 +59,7 @@ pub(super) fn only_seen_by_default(link: Link) -> Link {
 }
 
 /// The frame of the lists of devices, models and equipment.
-pub(super) fn section(page: &Page, body: Html) -> Reply {
+pub(crate) fn section(page: &Page, body: Html) -> Reply {
     section_with(page, &Html::default(), body)
 }
 

@@ -3,7 +3,7 @@
 use maud::ToHtml;
 
 use super::{List, asks_for};
-use crate::pages::devices::RETIREMENT;
+use crate::pages::inventory::devices::RETIREMENT;
 use crate::prelude::*;
 
 /// The limit of a term about devices, if its answer depends on one.

@@ -1,7 +1,8 @@
 //! Draws a cell by its field's type. A few fields also lead to a page.
 
 use super::List;
-use crate::pages::{address, findings};
+use crate::pages::detection::findings;
+use crate::pages::inventory::address;
 use crate::prelude::*;
 
 /// The values of a cell that are drawn. Its tooltip and the export have all.
@@ -23,7 +24,7 @@ impl List<'_> {
                 let class = ui::label(value("class").or("unidentified"));
                 html! { span.muted { (value("os").or(&class)) } }
             }
-            ("devices", "model") => to(crate::pages::models::link(
+            ("devices", "model") => to(crate::pages::vulnerabilities::models::link(
                 page,
                 &json!({ "vendor": value("vendor"), "model": words }),
             )),

@@ -118,7 +118,7 @@ pub(super) async fn download(page: Page, Path(name): Path<String>) -> Reply {
 
 pub(in crate::pages) async fn devices(page: Page) -> Reply {
     let address = Part::whole(&DEVICES).address(&page);
-    file(&page, &DEVICES, &crate::pages::devices::only_seen_by_default(address)).await
+    file(&page, &DEVICES, &crate::pages::inventory::devices::only_seen_by_default(address)).await
 }
 
 #[cfg(test)]

@@ -1,7 +1,8 @@
 //! Each list's place in the console.
 
 use super::List;
-use crate::pages::{findings, segmentation, vulnerabilities, work};
+use crate::pages::detection::findings;
+use crate::pages::{segmentation, vulnerabilities, work};
 use crate::prelude::*;
 
 /// Draws the page around a list and its menus.

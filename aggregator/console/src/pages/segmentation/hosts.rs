@@ -1,6 +1,6 @@
 //! The list of connections, and a short table of pairs of hosts for other pages.
 
-use crate::pages::address;
+use crate::pages::inventory::address;
 use crate::pages::lists::{CONNECTIONS, List};
 use crate::pages::parts;
 use crate::prelude::*;

@@ -6,9 +6,9 @@ mod server;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::coverage::is_of_mirror;
-use super::devices::look_alikes;
-use super::segmentation::networks;
+use crate::pages::inventory::devices::look_alikes;
+use crate::pages::segmentation::networks;
+use crate::pages::vulnerabilities::coverage::is_of_mirror;
 use crate::prelude::*;
 
 /// Each step's key in the API, its title and its purpose.
@@ -50,7 +50,7 @@ impl Check {
     }
 }
 
-pub(super) struct Checklist {
+pub(crate) struct Checklist {
     /// The answer of `/setup`.
     state: Value,
     /// The answer of `/access`.
@@ -60,7 +60,7 @@ pub(super) struct Checklist {
     may_change: bool,
 }
 
-pub(super) fn routes() -> Router {
+pub(crate) fn routes() -> Router {
     Router::new()
         .route("/console/setup", get(show))
         .route("/console/setup/{step}", post(forms::submit))
@@ -223,7 +223,7 @@ fn backups(page: &Page, latest: &Value, machine: &Value) -> Check {
 }
 
 impl Checklist {
-    pub(super) async fn read(page: &Page) -> Result<Self, Failure> {
+    pub(crate) async fn read(page: &Page) -> Result<Self, Failure> {
         let (state, mut checks) = (page.optional(Link::api("/setup")).await?, Vec::new());
         for (step, ..) in STEPS {
             checks.push(check(page, step, &state["machine"]).await?);
@@ -249,7 +249,7 @@ impl Checklist {
     }
 
     /// A button to the checklist, until it is done.
-    pub(super) fn reminder(&self) -> Html {
+    pub(crate) fn reminder(&self) -> Html {
         let (total, open) = (self.checks.iter().flatten().count(), self.open().len());
         html! { @if open > 0 && self.may_change { a.button href="/console/setup" { "Set-up: " (total - open) " of " (total) " done" } } }
     }
@@ -259,7 +259,7 @@ async fn show(page: Page) -> Reply {
     render(&page, "Set-up", &Checklist::read(&page).await?).await
 }
 
-pub(super) async fn render(page: &Page, title: &str, checklist: &Checklist) -> Reply {
+pub(crate) async fn render(page: &Page, title: &str, checklist: &Checklist) -> Reply {
     let (machine, next) = (&checklist.state["machine"], checklist.open().first().copied());
     let steps = html! {
         @for ((step, title, purpose), check) in STEPS.into_iter().zip(&checklist.checks) {
@@ -290,7 +290,7 @@ pub(super) async fn render(page: &Page, title: &str, checklist: &Checklist) -> R
         div.split data-reload[is_waiting] {
             div.card { ol.list.checklist { (steps) } }
             div.stack {
-                (super::admin::captures::card(page).await?)
+                (super::captures::card(page).await?)
                 @if page.sites.items().iter().all(|site| site["devices"].number() == 0) { (ui::card("Without traffic", html! {
                     p.muted { "An equipment list is enough to find equipment that an advisory or recall affects." }
                     p { a href="/console/devices/cmms" { "Start with an equipment list" } }

@@ -2,7 +2,7 @@
 
 use super::{counts, cvss, decisions, exploited, letters};
 use crate::page::ROWS_PER_PAGE;
-use crate::pages::devices::version;
+use crate::pages::inventory::devices::version;
 use crate::pages::lists::{self, DEVICES_OF_ADVISORY, List, Part, Supplement};
 use crate::pages::parts;
 use crate::prelude::*;

@@ -3,7 +3,7 @@
 mod lists;
 mod questions;
 
-use super::parts;
+use crate::pages::parts;
 use crate::prelude::*;
 
 /// The states of a detection at a site.
@@ -28,7 +28,7 @@ const REMEDIES: [(&str, &str, &str); 7] = [
 /// A part of a bar: its name, count, colour and list.
 type Part = (&'static str, u64, Tone, Link);
 
-pub(super) fn routes() -> Router {
+pub(crate) fn routes() -> Router {
     Router::new()
         .route("/console/coverage", get(show))
         .route("/console/coverage/detection", get(lists::detection))
@@ -58,7 +58,7 @@ async fn show(page: Page) -> Reply {
 }
 
 /// Whether a fault is a warning about a sensor's mirror.
-pub(super) fn is_of_mirror(fault: &Value) -> bool {
+pub(crate) fn is_of_mirror(fault: &Value) -> bool {
     matches!(fault["check"].text(), "mirror" | "truncated" | "drops")
 }
 
@@ -345,7 +345,7 @@ async fn detection(page: &Page) -> Result<Html, Failure> {
 }
 
 /// The mark beside a list of findings: how many behaviours cannot raise one at some site.
-pub(super) async fn detection_gap(page: &Page) -> Result<Html, Failure> {
+pub(crate) async fn detection_gap(page: &Page) -> Result<Html, Failure> {
     let all = page.all(detection_source(page)).await?;
     let behaviours = |state: &str| {
         let rows = all.items().iter().filter(|one| one["state"] == state);

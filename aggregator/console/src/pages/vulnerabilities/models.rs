@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::parts;
+use crate::pages::parts;
 use crate::prelude::*;
 
 pub(super) mod products;
@@ -10,7 +10,7 @@ pub(super) mod products;
 /// Recalls that a page reads.
 const RECALLS_MAX: usize = 20;
 
-pub(super) fn routes() -> Router {
+pub(crate) fn routes() -> Router {
     Router::new()
         .route("/console/models", get(list))
         .route("/console/models/review", get(show))
@@ -19,7 +19,7 @@ pub(super) fn routes() -> Router {
 }
 
 /// The page of the model of anything that has `vendor` and `model`.
-pub(super) fn link(page: &Page, one: &Value) -> Link {
+pub(crate) fn link(page: &Page, one: &Value) -> Link {
     page.link("/models/review")
         .with("vendor", one["vendor"].text())
         .with("model", one["model"].text())
@@ -30,7 +30,7 @@ fn devices(page: &Page, one: &Value) -> Link {
 }
 
 /// The counts of the models whose units match a text.
-pub(super) fn source(page: &Page, text: &str) -> Link {
+pub(crate) fn source(page: &Page, text: &str) -> Link {
     Link::api("/devices/counts")
         .with("seen", "any")
         .with("site", page.site())
@@ -39,7 +39,7 @@ pub(super) fn source(page: &Page, text: &str) -> Link {
         .and("by", "model")
 }
 
-pub(super) fn table(page: &Page, table: Table, counts: &[Value]) -> Html {
+pub(crate) fn table(page: &Page, table: Table, counts: &[Value]) -> Html {
     let known = counts.iter().filter(|row| row["values"]["model"].is_string());
     table.columns(&["Model", "Vendor"]).numbers(&["Devices", "Highest risk"]).rows(known, |row| html! {
         @let one = &row["values"];
@@ -74,7 +74,7 @@ async fn list(page: Page) -> Reply {
     let models = Table::new("Models")
         .empty("No model is known", "Models come from traffic, labels and equipment lists.")
         .paged(&page, &counts);
-    super::devices::section(
+    crate::pages::inventory::devices::section(
         &page,
         html! {
             (page.filters(&["q"], Field::new("q", "Search your models").value(page.query("q")).input("search")))

@@ -1,7 +1,6 @@
 //! Who changed what, for a shift's hand-over, with a way to undo it.
 
-use super::parts;
-use super::period;
+use crate::pages::{parts, period};
 use crate::prelude::*;
 
 fn subject(page: &Page, entry: &Value) -> Html {
@@ -40,7 +39,7 @@ pub(super) async fn list(page: Page) -> Reply {
         (period::fields(&page, "All recorded"))
         @if !page.query("by").is_empty() { (Field::new("by", "Only the chosen person").value(page.query("by")).checkbox(true)) }
     });
-    super::work::render(&page, "Activity", html! { (filters) (table) })
+    super::render(&page, "Activity", html! { (filters) (table) })
 }
 
 pub(super) async fn undo(page: Page, Path(id): Path<String>, _: Form) -> Reply {

@@ -2,8 +2,8 @@
 
 use super::{progress, units};
 use crate::pages::lists::List;
-use crate::pages::owners::{self, Owners};
 use crate::pages::parts;
+use crate::pages::work::owners::{self, Owners};
 use crate::prelude::*;
 
 const KINDS: [&str; 4] = ["advisory", "recall", "remedy", "finding"];

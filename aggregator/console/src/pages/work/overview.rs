@@ -4,15 +4,17 @@
 mod tests;
 mod week;
 
-use super::setup::Checklist;
-use super::{coverage, findings, parts};
 use crate::figures::Figures;
+use crate::pages::detection::findings;
+use crate::pages::parts;
+use crate::pages::system::setup::Checklist;
+use crate::pages::vulnerabilities::coverage;
 use crate::prelude::*;
 
 /// Rows of each list, so that the page fits one screen.
 const ROWS: usize = 4;
 
-pub(super) fn routes() -> Router {
+pub(crate) fn routes() -> Router {
     Router::new().route("/console", get(overview))
 }
 
@@ -21,7 +23,7 @@ async fn overview(page: Page) -> Reply {
     if page.sites.items().iter().all(|site| site["devices"].number() == 0)
         && !has_listed_equipment(&page).await?
     {
-        return super::setup::render(&page, "Welcome to Wardmesh", &checklist).await;
+        return crate::pages::system::setup::render(&page, "Welcome to Wardmesh", &checklist).await;
     }
     let here = |path| Link::api(path).with("site", page.site());
     let pending = findings::pending(findings::brief_source().with("site", page.site()));

@@ -3,25 +3,25 @@
 use crate::prelude::*;
 
 /// The choices for an owner or assignee.
-pub(super) struct Owners(Value);
+pub(crate) struct Owners(Value);
 
 impl Owners {
-    pub(super) async fn read(page: &Page) -> Result<Self, Failure> {
+    pub(crate) async fn read(page: &Page) -> Result<Self, Failure> {
         page.all(Link::api("/owners")).await.map(Self)
     }
 
     /// The same without one person.
-    pub(super) fn without(&self, id: &str) -> Self {
+    pub(crate) fn without(&self, id: &str) -> Self {
         Self(self.0.items().iter().filter(|owner| owner["id"] != id).cloned().collect())
     }
 
     /// The same without teams.
-    pub(super) fn people(&self) -> Self {
+    pub(crate) fn people(&self) -> Self {
         Self(self.0.items().iter().filter(|owner| owner["kind"] == "person").cloned().collect())
     }
 
     /// A choice that keeps `current` even if it is unknown. Where no people exist, it is free text.
-    pub(super) fn field(&self, field: Field<'_>, current: &str) -> Html {
+    pub(crate) fn field(&self, field: Field<'_>, current: &str) -> Html {
         if self.0.items().is_empty() {
             return field.value(current).text();
         }
@@ -41,7 +41,7 @@ impl Owners {
 }
 
 /// The `owner` or `assignee` of a row by name. Text that names no person or team is marked.
-pub(super) fn shown(row: &Value, member: &str) -> Html {
+pub(crate) fn shown(row: &Value, member: &str) -> Html {
     html! {
         @match (row[format!("{member}_name")].as_str(), row[member].as_str()) {
             (Some(name), _) => (name),
@@ -52,7 +52,7 @@ pub(super) fn shown(row: &Value, member: &str) -> Html {
 }
 
 /// `link` with a filter for the visitor and the visitor's teams.
-pub(super) fn own(page: &Page, link: Link, parameter: &str) -> Link {
+pub(crate) fn own(page: &Page, link: Link, parameter: &str) -> Link {
     let names = [&page.user["name"]].into_iter().chain(page.user["teams"].items());
     names.fold(link, |link, name| link.and(parameter, name.text()))
 }

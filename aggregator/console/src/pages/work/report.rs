@@ -4,7 +4,7 @@ use crate::export::attachment;
 use crate::prelude::*;
 use crate::report::{self, Evidence, ReportScope};
 
-pub(super) fn routes() -> Router {
+pub(crate) fn routes() -> Router {
     Router::new()
         .route("/console/report", get(show))
         .route("/console/report/download", get(download))

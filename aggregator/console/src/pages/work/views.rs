@@ -1,9 +1,10 @@
 //! Saved views: the menu above a list, and the page that manages them.
 
-use super::parts;
-use crate::prelude::*;
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
+
+use crate::pages::parts;
+use crate::prelude::*;
 
 const EVERY: [(&str, &str); 8] = [
     ("day", "Every day"),
@@ -16,16 +17,21 @@ const EVERY: [(&str, &str); 8] = [
     ("sunday", "Sundays"),
 ];
 
-pub(super) fn routes() -> Router {
+pub(crate) fn routes() -> Router {
     Router::new()
         .route("/console/work-items/views", get(list).post(save))
         .route("/console/work-items/views/{name}/remove", post(remove))
 }
 
 fn link(view: &Value) -> Link {
-    let path = super::lists::Kind::named(view["list"].text()).map_or("/report", |kind| kind.path);
+    let path =
+        crate::pages::lists::Kind::named(view["list"].text()).map_or("/report", |kind| kind.path);
     let link = Link::named(&format!("/console{path}?{}", view["query"].text()));
-    if view["list"] == "devices" { super::devices::only_seen_by_default(link) } else { link }
+    if view["list"] == "devices" {
+        crate::pages::inventory::devices::only_seen_by_default(link)
+    } else {
+        link
+    }
 }
 
 /// A mail notification whose server can send to other recipients, if the visitor may copy one.
@@ -96,7 +102,7 @@ async fn delivery_fields(page: &Page) -> Result<Option<Html>, Failure> {
 }
 
 /// The menus that open a saved view of `list`, and that save or watch the one at an address.
-pub(super) async fn menus(
+pub(crate) async fn menus(
     page: &Page,
     list: &str,
     address: &Link,

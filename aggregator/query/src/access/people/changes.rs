@@ -7,10 +7,10 @@ use wardmesh_domain::state::resources::documents::{ABSENT, CHANGES_MAX, Change};
 
 use super::{describe, entry};
 use crate::access::identity::{Labels, joined_to};
+use crate::access::invitations::{LIFETIME, Link};
 use crate::access::origins;
 use crate::access::principal::{Principal, Proof, token_id};
-use crate::invitations::{LIFETIME, Link};
-use crate::segmentation::refusal;
+use crate::segmentation::policies::refusal;
 use crate::{Error, QueryApi};
 
 /// A stored person within the caller's sites.

@@ -8,7 +8,7 @@ use super::entry;
 use crate::access::principal::Principal;
 use crate::access::{origins, stored};
 use crate::requester::Requester;
-use crate::segmentation::refusal;
+use crate::segmentation::policies::refusal;
 use crate::{Error, QueryApi};
 
 impl QueryApi {

@@ -8,7 +8,7 @@ use super::{LATEST, REPORTED_FOR};
 use crate::access::oidc::{SecondFactor, Stated};
 use crate::access::principal::Principal;
 use crate::access::stored;
-use crate::faults::Fault;
+use crate::system::faults::Fault;
 use crate::{Error, QueryApi};
 
 const MANUAL: &str = "docs/administer/access.md#oidc";

@@ -7,7 +7,8 @@ use wardmesh_inventory::cmms::service::Absence;
 use wardmesh_vulnerabilities::exposures::Urgency;
 use wardmesh_vulnerabilities::risk::Risk;
 
-use crate::{ToSchema, in_effect};
+use crate::ToSchema;
+use crate::inventory::in_effect;
 
 /// A device's values that follow from several sources. Each equals its field in `/lists/devices`.
 #[derive(Debug, Serialize, ToSchema)]

@@ -16,7 +16,7 @@ use wardmesh_inventory::summary::{display_name, primary_ip, respelt_vendor};
 use wardmesh_vulnerabilities::risk::{Risk, level};
 
 use super::Row;
-use crate::in_effect;
+use crate::inventory::in_effect;
 
 /// Selects the devices that have no value.
 pub const UNKNOWN: &str = "unknown";

@@ -10,7 +10,7 @@ use wardmesh_vulnerabilities::exposures::Urgency;
 use wardmesh_vulnerabilities::risk::{Remedy, Step};
 
 use super::{Attribute, Entry, Scored, Search, Slot, Test, keep};
-use crate::in_effect;
+use crate::inventory::in_effect;
 use crate::lists::language::{Cell, Codes, Schema, Source, Table, Term, Value};
 
 pub static DEVICES: Schema = Schema {

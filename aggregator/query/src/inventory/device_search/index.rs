@@ -24,7 +24,7 @@ use wardmesh_vulnerabilities::risk::ProfileKey;
 
 use super::profiles::Profiles;
 use super::{Attribute, Dictionary, text};
-use crate::in_effect;
+use crate::inventory::in_effect;
 
 /// Outdated values that an index may hold, beyond one for each row, before a rebuild pays.
 const GARBAGE_MAX: usize = 100_000;

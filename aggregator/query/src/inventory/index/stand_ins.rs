@@ -11,7 +11,7 @@ use wardmesh_vulnerabilities::risk::{Named, ProfileKey};
 use super::Inventory;
 use crate::QueryApi;
 use crate::access::principal::Principal;
-use crate::device_search::{Row, Scope};
+use crate::inventory::device_search::{Row, Scope};
 
 /// The units of a scope, each with the ID of its stand-in.
 pub(crate) fn listed<'a>(

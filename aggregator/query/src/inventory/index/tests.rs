@@ -22,7 +22,7 @@ use wardmesh_vulnerabilities::exposures::{Selection, Survey, Surveyor};
 use wardmesh_vulnerabilities::risk::{Named, OpenFindings};
 
 use super::*;
-use crate::device_search::{Attribute, Filter, Order};
+use crate::inventory::device_search::{Attribute, Filter, Order};
 use crate::long_reads::visible_devices;
 use crate::requester::Requester;
 use crate::testkit::{Fake, fake};

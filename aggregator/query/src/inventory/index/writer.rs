@@ -28,7 +28,7 @@ use super::{Inventory, SCOPES_MAX};
 use crate::QueryApi;
 use crate::access::principal::Principal;
 use crate::backend::{Reading, renewed};
-use crate::device_search::{Index, Row, Scope};
+use crate::inventory::device_search::{Index, Row, Scope};
 use crate::view::View;
 
 /// Devices that are written under one lock, in about a millisecond.

@@ -7,7 +7,7 @@ use wardmesh_common::wording::counted;
 use wardmesh_inventory::cmms::units::{Dispute, answer_key};
 
 use super::{Dependents, Question, Subject, Topic, Write};
-use crate::device_search::{Attribute, Filter, Selection, Test};
+use crate::inventory::device_search::{Attribute, Filter, Selection, Test};
 
 /// The disputes that a question's evidence describes.
 const DESCRIBED_MAX: usize = 3;

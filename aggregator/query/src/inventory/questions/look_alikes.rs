@@ -14,7 +14,7 @@ use wardmesh_inventory::look_alikes::{Part, Wording};
 
 use self::offers::Offer;
 use super::{Dependents, Question, Subject, Topic, Write};
-use crate::device_search::{Alike, Kind};
+use crate::inventory::device_search::{Alike, Kind};
 use crate::lists::language::quoted;
 
 pub mod offers;

@@ -10,8 +10,8 @@ use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 use wardmesh_inventory::cmms::units::answer_key;
 
 use crate::access::principal::Principal;
-use crate::device_search::{Attribute, Filter, Test};
-use crate::questions::{Question, firmware};
+use crate::inventory::device_search::{Attribute, Filter, Test};
+use crate::inventory::questions::{Question, firmware};
 use crate::requester::Requester;
 use crate::{Error, QueryApi, aside};
 

@@ -15,7 +15,7 @@ use wardmesh_inventory::cmms::units::Units;
 use wardmesh_vulnerabilities::scans;
 
 use crate::access::principal::Principal;
-use crate::equipment_import::unreadable;
+use crate::inventory::equipment_import::unreadable;
 use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi, aside};
 

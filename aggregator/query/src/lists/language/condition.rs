@@ -18,7 +18,7 @@ use wardmesh_vulnerabilities::risk::LEVELS;
 
 use super::syntax::Literal;
 use super::{Context, Type, Value};
-use crate::device_search::UNKNOWN;
+use crate::inventory::device_search::UNKNOWN;
 
 type Bounds<T> = (Bound<T>, Bound<T>);
 

@@ -7,7 +7,7 @@ use wardmesh_common::wording;
 use wardmesh_inventory::local_time;
 
 use super::Value;
-use crate::device_search::{DEVICES, SUPERSEDED};
+use crate::inventory::device_search::{DEVICES, SUPERSEDED};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Type {

@@ -2,7 +2,7 @@
 
 use super::Schema;
 use super::syntax::{Token, tokens};
-use crate::device_search::DEVICES;
+use crate::inventory::device_search::DEVICES;
 
 /// The field of devices that has a redefined field's former meaning.
 pub fn former_field(name: &str) -> Option<&'static str> {

@@ -11,7 +11,7 @@ use wardmesh_common::map::Prehashed;
 use wardmesh_inventory::keys::key_of;
 
 use super::{Cell, Path, Subject, Term, Value};
-use crate::device_search::{Search, keep, narrow_by_code, notations};
+use crate::inventory::device_search::{Search, keep, narrow_by_code, notations};
 
 /// Numbers the cells of a column. Rows with one number have equal cells, which are then read once.
 pub struct Codes<'a> {

@@ -36,7 +36,7 @@ impl Source<'_> {
             let is_right = rows.iter().copied().any(self.finder(text));
             let word =
                 if is_right { text.clone() } else { self.nearest(&rows, &text.to_lowercase())? };
-            crate::device_search::keep(&mut rows, self.finder(&word));
+            crate::inventory::device_search::keep(&mut rows, self.finder(&word));
             found.insert(text.clone(), word);
         }
         Some(found)

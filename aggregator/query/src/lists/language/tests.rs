@@ -5,7 +5,7 @@
 use wardmesh_common::time::Timestamp;
 
 use super::*;
-use crate::device_search::DEVICES;
+use crate::inventory::device_search::DEVICES;
 
 fn at(text: &str) -> Cell<'static> {
     format!("{text}:00Z").parse::<Timestamp>().unwrap().into()

@@ -19,11 +19,13 @@ use wardmesh_vulnerabilities::risk::level;
 use super::{NAMED_MAX, Sync, cause};
 use crate::access::principal::Principal;
 use crate::backend::Consistency;
-use crate::equipment_import::{self, ImportView, Removals, Request};
 use crate::format::time;
+use crate::inventory::equipment_import::{self, ImportView, Removals, Request};
+use crate::inventory::networks;
 use crate::long_reads::visible_devices;
 use crate::table::choices;
-use crate::{QueryApi, aside, networks, scan_import};
+use crate::vulnerabilities::scan_import;
+use crate::{QueryApi, aside};
 
 impl Sync {
     pub(super) async fn inventory(&mut self, client: Client) -> Result<(), String> {

@@ -26,7 +26,7 @@ use wardmesh_inventory::keys::key_of;
 use super::{NAMED_MAX, Offer, Sync, cause};
 use crate::access::principal::Principal;
 use crate::consistency::WAIT_DEFAULT;
-use crate::hunts::Runner;
+use crate::detection::hunts::Runner;
 use crate::propose::decided;
 use crate::requester::Requester;
 use crate::view::View;

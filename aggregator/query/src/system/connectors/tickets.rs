@@ -22,7 +22,7 @@ use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 use super::{NAMED_MAX, Sync, cause};
 use crate::access::principal::Principal;
 use crate::requester::Requester;
-use crate::tickets::{
+use crate::work::tickets::{
     ATTEMPTS_MAX, News, SELECTED_MAX, Subject, filters, marker, selection, system_of,
 };
 use crate::{Error, ErrorKind, aside};

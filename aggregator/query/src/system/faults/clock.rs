@@ -176,7 +176,7 @@ fn a_step_fails_the_check_only_if_another_clock_speaks_against_it() {
         ("too small to affect a certificate", HOUR, none, vec![], Some(false)),
         ("no outage goes back", -HOUR, none, vec![], Some(true)),
     ] {
-        let mut fleet = wardmesh_domain::state::testkit::fleet_at(&[]);
+        let mut fleet = wardmesh_inventory::testkit::fleet_at(&[]);
         fleet.step_clock(step / 1_000_000_000);
         let evidence = Evidence {
             times: fleet.state.times(),

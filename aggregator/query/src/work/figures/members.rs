@@ -113,7 +113,7 @@ pub fn moves(before: &BTreeSet<DeviceId>, now: &BTreeSet<DeviceId>) -> Vec<(Move
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::figures::FIGURES;
+    use crate::work::figures::FIGURES;
 
     #[test]
     fn the_largest_figures_are_left_out_of_a_full_record() {

@@ -17,8 +17,8 @@ use crate::consistency::WAIT_DEFAULT;
 use crate::format::severity;
 use crate::propose::{decided, refused};
 use crate::requester::Requester;
-use crate::segmentation::refusal;
-use crate::work::progress::allowance;
+use crate::segmentation::policies::refusal;
+use crate::work::items::progress::allowance;
 use crate::{Error, ErrorKind, QueryApi, aside};
 
 /// The work item that a caller asks for.
@@ -208,7 +208,7 @@ async fn describe(api: &QueryApi, asked: &Requester, task: &mut Task) -> Result<
             Ok(format!("Recall {}: {}", recall.id, recall.product))
         }
         Origin::Remedy => {
-            let key = crate::device_filter::remedy(&task.subject)?;
+            let key = crate::inventory::device_filter::remedy(&task.subject)?;
             // One item covers the product in every version.
             let versioned = Remedy::inexact(&key);
             let whole =

@@ -6,9 +6,10 @@ use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::detection::work::{UNITS_MAX, Unit};
 use wardmesh_inventory::cmms::unseen::Unseen;
 
+use crate::inventory::device_filter;
 use crate::requester::Requester;
-use crate::work::progress::{self, SELECTION_PREFIX};
-use crate::{Error, ErrorKind, QueryApi, device_filter};
+use crate::work::items::progress::{self, SELECTION_PREFIX};
+use crate::{Error, ErrorKind, QueryApi};
 
 /// `None` if the request selects no devices.
 pub async fn units(

@@ -5,8 +5,8 @@ use std::time::Duration;
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::detection::work::{Origin, Progress};
 
-use crate::figures::QUARTER_DAYS;
 use crate::view::View;
+use crate::work::figures::QUARTER_DAYS;
 
 #[derive(Debug, Default)]
 pub struct Timeliness {

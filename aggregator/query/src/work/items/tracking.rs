@@ -11,10 +11,10 @@ use wardmesh_vulnerabilities::exposures::Catalogue;
 use wardmesh_vulnerabilities::risk::Scorer;
 
 use crate::access::principal::Principal;
-use crate::device_search::retired_at;
+use crate::inventory::device_search::retired_at;
+use crate::inventory::units::AnyDevice;
 use crate::requester::Requester;
-use crate::units::AnyDevice;
-use crate::work::progress::{self, Context, SELECTION_PREFIX};
+use crate::work::items::progress::{self, Context, SELECTION_PREFIX};
 use crate::{Error, QueryApi, aside};
 
 const MERGED: &str = "It was merged into another device";

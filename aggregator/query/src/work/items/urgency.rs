@@ -6,7 +6,7 @@ use wardmesh_domain::state::detection::work::{Origin, Task};
 use wardmesh_vulnerabilities::exposures::{Selection, Urgency};
 
 use super::remedy_filter;
-use crate::device_search::{Filter, Search};
+use crate::inventory::device_search::{Filter, Search};
 use crate::requester::Requester;
 use crate::{Error, QueryApi, aside};
 

@@ -17,10 +17,10 @@ use super::Subject;
 use super::news::finding_of;
 use crate::access::principal::Principal;
 use crate::format::time;
+use crate::inventory::units::AnyDevice;
 use crate::requester::Requester;
-use crate::units::AnyDevice;
 use crate::view::{Pinned, View};
-use crate::work::progress::{allowance, instructions};
+use crate::work::items::progress::{allowance, instructions};
 use crate::{Error, QueryApi, aside};
 
 /// Together they stay below Jira's 32,767 characters, also as JSON. The ticket counts the rest.

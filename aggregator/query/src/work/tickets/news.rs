@@ -8,7 +8,7 @@ use wardmesh_inventory::keys::key_of;
 
 use super::Subject;
 use crate::view::View;
-use crate::work::progress::allowance;
+use crate::work::items::progress::allowance;
 
 /// The finding that a work item was made for.
 pub(super) fn finding_of(item: &WorkItem) -> Option<FindingId> {

@@ -2,8 +2,8 @@
 
 use std::io;
 
-use crate::commands::policies::show::items;
 use crate::commands::prelude::*;
+use crate::commands::segmentation::policies::show::items;
 use crate::output::wrapped;
 
 pub(super) fn drill(drill: &Value, out: &mut dyn Write) -> io::Result<()> {

@@ -38,7 +38,7 @@ impl Change {
         status: Option<&str>,
         out: &mut dyn Write,
     ) -> Result<(), Failure> {
-        crate::commands::people::check_owner(&access.client(), self.assignee.as_deref());
+        crate::commands::access::people::check_owner(&access.client(), self.assignee.as_deref());
         let status = status.map(str::to_owned);
         let mut body = patch([
             ("status", &status),

@@ -2,7 +2,7 @@
 
 use clap::{ArgGroup, Args};
 
-use crate::commands::fields::assignment;
+use crate::commands::inventory::fields::assignment;
 use crate::commands::prelude::*;
 use crate::resolve;
 

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use wardmesh_common::net::display_rank;
 
 use crate::commands::prelude::*;
-use crate::commands::risks::reasons;
+use crate::commands::vulnerabilities::risks::reasons;
 use crate::resolve;
 
 /// Declares columns by heading. Each has a JSON pointer, a function, or the pointer of a device column: by default that of its own name.

@@ -108,7 +108,7 @@ impl Label {
             let mut filters = crate::list::repeated("site", &self.site);
             resolve::check_filters(client, &filters, false)?;
             if let Some(name) = &self.view {
-                filters = crate::commands::views::device_flags(client, name)?.filter.query();
+                filters = crate::commands::work::views::device_flags(client, name)?.filter.query();
                 if let Some((_, seen)) =
                     filters.iter_mut().find(|(name, value)| *name == "seen" && value == "any")
                 {

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use super::capture::{Connection, pcap};
 use super::suricata;
-use crate::commands::policies::path;
 use crate::commands::prelude::*;
+use crate::commands::segmentation::policies::path;
 
 #[derive(clap::Args, Debug)]
 pub(in crate::commands) struct Verify {

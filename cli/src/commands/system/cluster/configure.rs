@@ -11,8 +11,8 @@ use std::path::{Path, PathBuf};
 use wardmesh_common::id::TenantId;
 
 use crate::access::quoted;
-use crate::commands::certs;
 use crate::commands::prelude::*;
+use crate::commands::system::certs;
 use crate::local::write_private;
 
 pub(super) const EXAMPLES: &str = "Examples:\n  \

@@ -4,7 +4,7 @@ use std::io;
 
 use super::Tally;
 use crate::commands::prelude::*;
-use crate::commands::{cluster, sensors, sites};
+use crate::commands::system::{cluster, sensors, sites};
 
 /// Kinds named in a summary; the others are summed.
 const KINDS_SHOWN: usize = 8;

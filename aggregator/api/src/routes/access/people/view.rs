@@ -2,8 +2,8 @@
 
 use axum::http::HeaderMap;
 
-use crate::query::invitations::Link;
-pub(in crate::routes) use crate::query::people::PersonView;
+use crate::access::invitations::Link;
+pub(in crate::routes) use crate::access::people::PersonView;
 use crate::routes::prelude::*;
 
 /// A link that sets a password and a second factor. It works once, and is shown once.

@@ -3,8 +3,8 @@
 use wardmesh_common::event::json;
 use wardmesh_store::StoredEvent;
 
-use crate::query::connections::Connection;
 use crate::query::format::hex;
+use crate::query::inventory::connections::Connection;
 use crate::routes::prelude::*;
 
 /// Appends an event as one JSON object.

@@ -7,8 +7,8 @@ use wardmesh_detection::findings::began;
 use wardmesh_domain::correlate::CAMPAIGN;
 use wardmesh_domain::state::detection::findings::Finding;
 
-use crate::query::connections::{Connection, Search};
-use crate::routes::detection::packet_link::fill;
+use crate::query::inventory::connections::{Connection, Search};
+use crate::routes::detection::settings::packet_link::fill;
 use crate::routes::prelude::*;
 
 const CONNECTIONS_MAX: usize = 10;

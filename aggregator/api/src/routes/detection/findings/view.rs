@@ -36,7 +36,7 @@ pub(super) struct FindingHost {
 /// A finding raised by a detection rule.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Finding)]
-pub(in crate::routes) struct FindingView {
+pub(crate) struct FindingView {
     /// Finding ID.
     id: String,
     /// Detection rule. New evidence can change the rule, for example from `identity-moved` to

@@ -4,8 +4,8 @@ use wardmesh_detection::guides::{self, cards};
 
 use crate::http::choices::{Audiences, Rules};
 use crate::http::page::Paging;
-use crate::routes::contacts::SiteContact;
 use crate::routes::prelude::*;
+use crate::routes::system::contacts::SiteContact;
 
 operations! {
     GET "/api/v1/guides" => list: SEE, Sites, Page, Seconds, List, Bearer;

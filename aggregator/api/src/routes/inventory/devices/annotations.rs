@@ -9,7 +9,7 @@ use wardmesh_inventory::annotations;
 
 use super::find;
 use super::writable::Writable;
-use crate::query::device_row::AttachmentView;
+use crate::query::inventory::device_row::AttachmentView;
 use crate::routes::prelude::*;
 
 const NOTE_LENGTH_MAX: usize = 2_000;

@@ -1,7 +1,7 @@
 //! A device's switch port or access point, now and earlier.
 
 use super::find;
-use crate::query::device_row::AttachmentView;
+use crate::query::inventory::device_row::AttachmentView;
 use crate::routes::prelude::*;
 
 operations! {

@@ -14,9 +14,9 @@ use crate::http::body::{Change, given};
 use crate::http::choices::{Categories, Criticalities, LifecycleLabels, not_among};
 use crate::http::conditional::expected;
 use crate::http::problem::ProblemBody;
-use crate::query::device_filter;
+use crate::query::inventory::device_filter;
 use crate::query::propose::text;
-use crate::routes::devices::filter::FilterParameters;
+use crate::routes::inventory::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
 
 operations! {

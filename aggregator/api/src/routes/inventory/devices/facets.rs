@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_query::device_search::{Attribute, Breakdown};
+use wardmesh_query::inventory::device_search::{Attribute, Breakdown};
 use wardmesh_store::rollups::DAY;
 
 use crate::http::choices::DeviceAttributes;
-use crate::routes::devices::filter::FilterParameters;
+use crate::routes::inventory::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
 
 operations! {
@@ -79,7 +79,8 @@ async fn facets(api: Api, request: ListRequest) -> Reply {
         Attribute::parameters().filter(|one| wanted.contains(&one.1)).unzip();
     let now = api.view(&asked).at();
     let mut filter = paging.device_filter(&parameters, &api.view(&asked))?;
-    filter.external = filter.external.or(crate::query::device_filter::external(&filter.terms));
+    filter.external =
+        filter.external.or(crate::query::inventory::device_filter::external(&filter.terms));
     let counting = api.search(&asked, move |found| {
         DeviceFacets::of(found.index.breakdown(&filter, &by, now.minus(DAY)), &names, paging.limit)
     });

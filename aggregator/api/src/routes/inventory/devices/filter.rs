@@ -120,7 +120,7 @@ pub(crate) struct FilterParameters {
 fn a_stored_filter_takes_the_described_parameters() {
     let described = FilterParameters::into_params(|| None);
     let mut described: Vec<_> = described.iter().map(|one| one.name.as_str()).collect();
-    let mut stored = crate::query::device_filter::names();
+    let mut stored = crate::query::inventory::device_filter::names();
     described.sort_unstable();
     stored.sort_unstable();
     assert_eq!(stored, described);

@@ -5,7 +5,7 @@ use wardmesh_inventory::cmms::mapping::Meanings;
 
 use crate::http::body::Table;
 use crate::http::table::TableParameters;
-use crate::query::equipment_import::{ImportView, Removals, Request, run};
+use crate::query::inventory::equipment_import::{ImportView, Removals, Request, run};
 use crate::routes::prelude::*;
 
 operations! {

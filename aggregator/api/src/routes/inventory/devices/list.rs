@@ -4,16 +4,16 @@ use std::collections::BTreeMap;
 
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_inventory::cmms::units::Units;
-use wardmesh_query::device_search::{Attribute, Order, Position};
+use wardmesh_query::inventory::device_search::{Attribute, Order, Position};
 use wardmesh_vulnerabilities::risk::Risk;
 
 use super::view::DeviceDetail;
 use crate::http::choices::{DeviceAttributes, Expansions};
 use crate::http::page::Rows;
-use crate::query::device_row::{DeviceRow, ROW_LENGTH_MAX};
-use crate::query::search::{Found, PageQuery};
-use crate::query::units::service::ServiceState;
-use crate::routes::devices::filter::FilterParameters;
+use crate::query::inventory::device_row::{DeviceRow, ROW_LENGTH_MAX};
+use crate::query::inventory::scoped_search::{Found, PageQuery};
+use crate::query::inventory::units::service::ServiceState;
+use crate::routes::inventory::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
 
 /// Attributes of one count. Those with several values multiply.
@@ -65,7 +65,8 @@ async fn list(api: Api, request: ListRequest) -> Reply {
                         &around,
                         risk.into(),
                     );
-                    row.sharing = crate::query::device_row::AddressSharing::of(view, device);
+                    row.sharing =
+                        crate::query::inventory::device_row::AddressSharing::of(view, device);
                     rows.push_by(|text| row.write(text));
                 }
             }
@@ -115,7 +116,8 @@ async fn counts(api: Api, request: ListRequest) -> Reply {
         return Err(Problem::parameter("by", format!("takes at most {GROUPS_MAX} attributes")));
     }
     let mut filter = paging.device_filter(&parameters, &api.view(&asked))?;
-    filter.external = filter.external.or(crate::query::device_filter::external(&filter.terms));
+    filter.external =
+        filter.external.or(crate::query::inventory::device_filter::external(&filter.terms));
     let counted = api.search(&asked, move |found| {
         let selection = found.index.select(&filter);
         let overlaps = selection.overlaps(&by);

@@ -2,7 +2,7 @@
 
 use wardmesh_domain::state::inventory::cmms::{List as Stored, ListChange};
 
-use crate::query::equipment_import::{commit_list, removal};
+use crate::query::inventory::equipment_import::{commit_list, removal};
 use crate::routes::prelude::*;
 
 operations! {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::query::summary::DeviceSummarySchema;
+use crate::query::inventory::summary::DeviceSummarySchema;
 use crate::routes::prelude::*;
 
 operations! {

@@ -1,6 +1,6 @@
 //! `PUT /devices/{id}/service-state`.
 
-use crate::query::units::service::{NewServiceState, ServiceState};
+use crate::query::inventory::units::service::{NewServiceState, ServiceState};
 use crate::routes::prelude::*;
 
 operations! {

@@ -10,13 +10,13 @@ use wardmesh_domain::state::inventory::networks::Network;
 use wardmesh_domain::state::inventory::surroundings::Surroundings;
 use wardmesh_inventory::cmms::units::Units;
 use wardmesh_inventory::summary::{display_name, unit_id};
-use wardmesh_query::device_search::vlans;
+use wardmesh_query::inventory::device_search::vlans;
 use wardmesh_vulnerabilities::exposures::Equipment;
 use wardmesh_vulnerabilities::risk::Risk;
 
 use super::annotations::SurroundingsView;
-use crate::query::device_row::{AddressSharing, InEffect, RiskView};
-use crate::query::units::service::ServiceState;
+use crate::query::inventory::device_row::{AddressSharing, InEffect, RiskView};
+use crate::query::inventory::units::service::ServiceState;
 use crate::routes::prelude::*;
 
 /// A device. Unknown values are null or empty.

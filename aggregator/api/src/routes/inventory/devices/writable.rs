@@ -3,8 +3,8 @@
 use wardmesh_inventory::cmms::unseen::Unseen;
 
 use crate::query::ErrorKind;
+use crate::query::inventory::units::AnyDevice;
 use crate::query::requester::Requester;
-use crate::query::units::AnyDevice;
 use crate::routes::prelude::*;
 
 pub(super) enum Writable {

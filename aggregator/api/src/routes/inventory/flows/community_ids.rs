@@ -9,7 +9,7 @@ use wardmesh_common::net::Transport;
 use wardmesh_inventory::flows::Total;
 
 use crate::access::principal::Principal;
-use crate::query::connections::{Connection, Search};
+use crate::query::inventory::connections::{Connection, Search};
 use crate::routes::prelude::*;
 
 /// A page with more totals gets no IDs.

@@ -9,7 +9,7 @@ use wardmesh_inventory::networks::list;
 use super::change::{Sites, difference};
 use crate::http::body::Table;
 use crate::http::table::TableParameters;
-use crate::query::networks::commit;
+use crate::query::inventory::networks::commit;
 use crate::query::table::TableLayout;
 use crate::routes::prelude::*;
 

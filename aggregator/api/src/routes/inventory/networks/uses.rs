@@ -6,7 +6,7 @@ use wardmesh_inventory::uses::Use;
 use super::change::Sites;
 use crate::http::choices::{AddressUses, not_among};
 use crate::http::reuse::reused;
-use crate::query::uses::{self, Entry};
+use crate::query::inventory::uses::{self, Entry};
 use crate::routes::prelude::*;
 
 operations! {

@@ -1,8 +1,8 @@
 //! The details of a question about look-alikes.
 
-use wardmesh_query::questions::look_alikes::Group;
+use wardmesh_query::inventory::questions::look_alikes::Group;
 
-use crate::routes::look_alikes::given;
+use crate::routes::inventory::look_alikes::given;
 use crate::routes::prelude::*;
 
 /// The hosts of a question about look-alikes.

@@ -7,7 +7,7 @@ use wardmesh_inventory::utilisation::{BEDSIDE, Calendar, DAYS, Load, Signal, cur
 use wardmesh_store::rollups::HourOfUse;
 
 use super::{CalendarParameters, calendar};
-use crate::query::utilisation::{NamedUnit, QuietWindow, Unit, windows};
+use crate::query::inventory::utilisation::{NamedUnit, QuietWindow, Unit, windows};
 use crate::routes::prelude::*;
 
 const ONLINE: Duration = Duration::from_mins(15);

@@ -11,8 +11,8 @@ use crate::http::choices::FleetAxes;
 use crate::http::page::Meta;
 use crate::http::reuse::reused;
 use crate::http::traffic::ranked;
+use crate::query::inventory::utilisation::{NamedUnit, Unit};
 use crate::query::long_reads::visible_devices;
-use crate::query::utilisation::{NamedUnit, Unit};
 use crate::routes::prelude::*;
 
 const NAMED_MAX: usize = 1_000;

@@ -1,7 +1,7 @@
 //! `/impact`: the medical devices that would lose a server, switch or access point.
 
 use super::{CalendarParameters, calendar};
-use crate::query::impact::{Impact, Outage, assess};
+use crate::query::inventory::impact::{Impact, Outage, assess};
 use crate::routes::prelude::*;
 
 operations! {

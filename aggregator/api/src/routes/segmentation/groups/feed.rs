@@ -12,7 +12,7 @@ use wardmesh_vulnerabilities::risk::level;
 use super::{find, members, notice};
 use crate::access::principal::Principal;
 use crate::query::requester::Requester;
-use crate::query::segmentation::refusal;
+use crate::query::segmentation::policies::refusal;
 use crate::routes::prelude::*;
 
 /// A fetch is recorded at most this often, because each record is a write.

@@ -7,18 +7,18 @@ use wardmesh_domain::state::detection::views::Listing;
 use wardmesh_domain::state::resources::segmentation::{
     GroupSettings, GroupUpdate, MEMBERS_MAX, Member,
 };
-use wardmesh_query::device_search::Order;
+use wardmesh_query::inventory::device_search::Order;
 use wardmesh_query::lists::language::former_field;
 use wardmesh_segmentation::groups::{Candidate, changes};
 use wardmesh_segmentation::networks::is_network_policy;
 use wardmesh_segmentation::site::Site;
 
 use crate::access::principal::Principal;
-use crate::query::device_filter;
+use crate::query::inventory::device_filter;
 use crate::query::lists::from_stored;
 use crate::query::requester::Requester;
-use crate::query::rollouts::Enforceable;
-use crate::query::segmentation::refusal;
+use crate::query::segmentation::policies::refusal;
+use crate::query::segmentation::rollouts::Enforceable;
 use crate::routes::prelude::*;
 
 /// Changes in one command, which then stays below 1 MiB.

@@ -10,8 +10,8 @@ use wardmesh_segmentation::traffic::History;
 use super::save;
 use super::view::PolicyView;
 use crate::http::reuse::reused;
-use crate::query::policy_changes::Traffic;
-use crate::query::rule_uses::RuleUses;
+use crate::query::segmentation::policy_changes::Traffic;
+use crate::query::segmentation::rule_uses::RuleUses;
 use crate::routes::prelude::*;
 
 operations! {

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::export::{ExportParameters, answer, read_request};
-use crate::routes::groups::matching;
 use crate::routes::prelude::*;
+use crate::routes::segmentation::groups::matching;
 
 operations! {
     GET "/api/v1/sites/{id}/rules" => combine: SEE, Sites, Page, Seconds, File, Bearer;

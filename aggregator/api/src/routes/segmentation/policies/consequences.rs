@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use wardmesh_segmentation::traffic::History;
 
-use crate::query::segmentation::block_refusal;
+use crate::query::segmentation::policies::block_refusal;
 use crate::routes::prelude::*;
 
 operations! {

@@ -7,7 +7,7 @@ use wardmesh_segmentation::probes::probes;
 use wardmesh_segmentation::rulesets::{Format, Options};
 
 use crate::http::openapi::IntoParams;
-use crate::query::rule_exports::Request;
+use crate::query::segmentation::rule_exports::Request;
 use crate::routes::prelude::*;
 
 /// A firewall stops enforcing a list that it can no longer fetch, so the list warns this long before its token expires.

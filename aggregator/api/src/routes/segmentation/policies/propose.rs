@@ -17,8 +17,8 @@ use super::save;
 use super::set::check_selector;
 use super::view::PolicyView;
 use crate::http::choices::PolicyLevels;
-use crate::query::patches::{PatchDraft, PatchRequest};
-use crate::query::segmentation::refusal;
+use crate::query::segmentation::patches::{PatchDraft, PatchRequest};
+use crate::query::segmentation::policies::refusal;
 use crate::routes::prelude::*;
 
 operations! {

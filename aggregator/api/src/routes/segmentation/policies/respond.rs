@@ -11,8 +11,8 @@ use wardmesh_segmentation::block::Block;
 
 use super::save;
 use super::view::PolicyView;
-use crate::query::policy_changes::Traffic;
-use crate::query::segmentation::{block_refusal, refusal};
+use crate::query::segmentation::policies::{block_refusal, refusal};
+use crate::query::segmentation::policy_changes::Traffic;
 use crate::routes::prelude::*;
 
 const BLOCK_DEFAULT: Duration = Duration::from_hours(24);

@@ -5,7 +5,7 @@ use wardmesh_segmentation::diff::diff;
 
 use super::save;
 use super::view::PolicyView;
-use crate::query::segmentation::refusal;
+use crate::query::segmentation::policies::refusal;
 use crate::query::view::ROLLBACK;
 use crate::routes::prelude::*;
 

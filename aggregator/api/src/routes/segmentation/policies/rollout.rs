@@ -8,8 +8,8 @@ use super::answers::first_change;
 use super::changed;
 use super::view::PolicyView;
 use crate::http::body::LargeBody;
-use crate::query::confirmations::{Confirmed, Loaded};
-use crate::query::consent::{Consent, Risk};
+use crate::query::segmentation::confirmations::{Confirmed, Loaded};
+use crate::query::segmentation::consent::{Consent, Risk};
 use crate::routes::prelude::*;
 
 operations! {

@@ -12,9 +12,9 @@ use wardmesh_segmentation::site::Site;
 use wardmesh_segmentation::traffic::Conversation;
 
 use super::review::ReviewView;
-use crate::query::data_gaps::PeriodWithoutData;
-use crate::query::simulations::{Outcome, Trial};
-use crate::query::summary::DeviceSummarySchema;
+use crate::query::inventory::summary::DeviceSummarySchema;
+use crate::query::segmentation::simulations::{Outcome, Trial};
+use crate::query::system::data_gaps::PeriodWithoutData;
 use crate::routes::prelude::*;
 
 /// Blocked conversations in one answer, which then stays below 8 MB.

@@ -14,8 +14,8 @@ use wardmesh_segmentation::stamp;
 use wardmesh_segmentation::warnings::{Sentence, Warning};
 
 use crate::http::choices::NeedAnswerWords;
-use crate::query::approvals::Approver;
-use crate::query::consent::has_short_history;
+use crate::query::segmentation::approvals::Approver;
+use crate::query::segmentation::consent::has_short_history;
 use crate::routes::prelude::*;
 
 /// The longest port range that `allowed` lists port by port.

@@ -7,7 +7,7 @@ use wardmesh_domain::state::receipt::Watermark;
 use wardmesh_domain::state::sensing::sensors::{Fork, Seen, Sensor};
 
 use crate::query::format::hex;
-use crate::query::site_health::Now;
+use crate::query::system::site_health::Now;
 use crate::routes::prelude::*;
 
 /// A network sensor.

@@ -9,8 +9,8 @@ use wardmesh_vulnerabilities::advisories::{self, Csaf, CsafError};
 
 use crate::http::body::Upload;
 use crate::http::choices::RecordFilters;
-use crate::routes::feeds;
 use crate::routes::prelude::*;
+use crate::routes::vulnerabilities::feeds;
 
 operations! {
     POST "/api/v1/advisories/import" => import: RUN, Tenant, Page, Seconds, Never, Bearer;

@@ -11,8 +11,8 @@ use super::import::{Imported, publish};
 use crate::http::body::web_link;
 use crate::http::choices::Ratings;
 use crate::query::propose::{label, text};
-use crate::routes::exposures::read_model;
 use crate::routes::prelude::*;
+use crate::routes::vulnerabilities::exposures::read_model;
 
 const REMEDY_BYTES_MAX: usize = 2_000;
 const CVES_MAX: usize = 100;

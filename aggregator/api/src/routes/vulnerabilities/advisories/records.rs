@@ -16,9 +16,9 @@ use wardmesh_vulnerabilities::feeds::is_unrelated;
 
 use super::import::{Imported, publish};
 use crate::http::body::Upload;
-use crate::query::equipment_import::commit as commit_all;
-use crate::routes::feeds::commit;
+use crate::query::inventory::equipment_import::commit as commit_all;
 use crate::routes::prelude::*;
+use crate::routes::vulnerabilities::feeds::commit;
 
 /// The unpacked content of one upload. NVD's largest year has about 300 MiB.
 const UNPACKED_BYTES_MAX: u64 = 512 << 20;

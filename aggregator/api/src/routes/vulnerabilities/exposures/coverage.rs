@@ -9,7 +9,7 @@ use crate::routes::prelude::*;
 /// Products that a note names. It counts the others.
 const PRODUCTS_MAX: usize = 8;
 
-pub(in crate::routes) fn coverage(
+pub(crate) fn coverage(
     api: &Api,
     principal: &Principal,
     survey: &Survey,

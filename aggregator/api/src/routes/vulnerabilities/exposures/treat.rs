@@ -9,7 +9,7 @@ use wardmesh_vulnerabilities::exposures::{
 
 use super::view::ExposureView;
 use crate::http::choices::{Dispositions, not_among};
-use crate::query::segmentation::refusal;
+use crate::query::segmentation::policies::refusal;
 use crate::routes::prelude::*;
 
 operations! {

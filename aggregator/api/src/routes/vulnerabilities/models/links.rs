@@ -5,10 +5,10 @@ use wardmesh_vulnerabilities::exposures::{Decision, Relation, read_links, read_p
 
 use super::{ModelParameters, named};
 use crate::http::body::Table;
-use crate::query::products::ModelProducts;
 use crate::query::propose::label;
-use crate::routes::exposures::read_model;
+use crate::query::vulnerabilities::products::ModelProducts;
 use crate::routes::prelude::*;
+use crate::routes::vulnerabilities::exposures::read_model;
 
 operations! {
     GET "/api/v1/models/products" => products: SEE, Sites, Page, Seconds, Never, Bearer;

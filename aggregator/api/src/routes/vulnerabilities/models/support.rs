@@ -4,8 +4,8 @@ use wardmesh_domain::documents::ModelSupport;
 use wardmesh_domain::state::resources::documents::Change;
 
 use crate::query::propose::label;
-use crate::routes::exposures::read_model;
 use crate::routes::prelude::*;
+use crate::routes::vulnerabilities::exposures::read_model;
 
 operations! {
     PUT "/api/v1/models/support" => set: LABEL, Tenant, Page, Seconds, Never, Bearer;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use wardmesh_domain::state::inventory::evidence::Field;
-use wardmesh_query::device_search::Attribute;
+use wardmesh_query::inventory::device_search::Attribute;
 use wardmesh_segmentation::firmware::{Comparison, outcome};
 use wardmesh_segmentation::ruleset::Ruleset;
 use wardmesh_store::rollups::{DAY, Query};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use wardmesh_domain::state::resources::risk_history::{DAYS_MAX, RiskHistory, RiskTally, day};
-use wardmesh_query::device_search::Filter;
+use wardmesh_query::inventory::device_search::Filter;
 use wardmesh_vulnerabilities::risk::{LEVELS, tally};
 
 use crate::routes::prelude::*;

@@ -6,13 +6,13 @@ use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::unseen::is_stand_in;
 use wardmesh_inventory::cmms::service::Absence;
 use wardmesh_inventory::summary::DeviceSummary;
-use wardmesh_query::device_search::Action;
+use wardmesh_query::inventory::device_search::Action;
 use wardmesh_vulnerabilities::exposures::{Catalogue, Urgency};
 use wardmesh_vulnerabilities::risk::{Kind, Remedy, Risk};
 
-use crate::query::device_row::{InEffect, RiskView};
+use crate::query::inventory::device_row::{InEffect, RiskView};
 use crate::routes::prelude::*;
-use crate::routes::work::ActionWork;
+use crate::routes::work::items::ActionWork;
 
 /// A device in the risk ranking.
 #[derive(Serialize, ToSchema)]

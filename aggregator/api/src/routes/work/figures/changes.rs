@@ -7,9 +7,9 @@ use wardmesh_domain::state::resources::risk_history::day;
 use wardmesh_inventory::summary::DeviceSummary;
 
 use crate::http::page::Meta;
-use crate::query::device_row::RiskView;
-use crate::query::figures::members::{self, MEMBERS_MAX, Move, WEEK_DAYS};
-use crate::query::figures::{FIGURES, Figure, history};
+use crate::query::inventory::device_row::RiskView;
+use crate::query::work::figures::members::{self, MEMBERS_MAX, Move, WEEK_DAYS};
+use crate::query::work::figures::{FIGURES, Figure, history};
 use crate::routes::prelude::*;
 
 operations! {

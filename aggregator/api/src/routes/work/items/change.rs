@@ -10,7 +10,7 @@ use super::{WorkView, find, number};
 use crate::http::body::{Change, given, web_link};
 use crate::query::format::deadline;
 use crate::query::propose::{label, text};
-use crate::query::work::{CreatedWork, WorkRequest, selection};
+use crate::query::work::items::{CreatedWork, WorkRequest, selection};
 use crate::routes::prelude::*;
 
 const DAY: Duration = Duration::from_hours(24);

@@ -3,7 +3,7 @@
 use wardmesh_domain::documents::Deadlines;
 use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 
-use crate::query::work::Timeliness;
+use crate::query::work::items::Timeliness;
 use crate::routes::prelude::*;
 
 operations! {

@@ -1,6 +1,6 @@
 //! `/tickets`: the tickets of a work item or a finding.
 
-use crate::query::tickets::Tickets;
+use crate::query::work::tickets::Tickets;
 use crate::routes::prelude::*;
 
 operations! {

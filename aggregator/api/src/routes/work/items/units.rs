@@ -8,7 +8,7 @@ use wardmesh_inventory::utilisation::{Calendar, DAYS, Load, quietest};
 
 use super::{given, number};
 use crate::http::choices::UnitStates;
-use crate::query::utilisation;
+use crate::query::inventory::utilisation;
 use crate::routes::prelude::*;
 
 /// The length of an idle time, in hours.

@@ -6,8 +6,8 @@ use wardmesh_common::wording;
 use super::incident::Incident;
 use super::{evidence, response};
 use crate::export;
-use crate::pages::campaigns;
-use crate::pages::owners::{self, Owners};
+use crate::pages::detection::campaigns;
+use crate::pages::work::owners::{self, Owners};
 use crate::prelude::*;
 
 const DEVICES_PER_PAGE: usize = 12;

@@ -1,8 +1,8 @@
 //! The response to one finding: guide, triage, notes and blocking.
 
 use super::{TRANSITIONS, suppressions};
-use crate::pages::owners::Owners;
 use crate::pages::parts;
+use crate::pages::work::owners::Owners;
 use crate::prelude::*;
 
 pub(super) fn guide(page: &Page, finding: &Value, guide: &Value) -> Html {

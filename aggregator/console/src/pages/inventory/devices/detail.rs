@@ -11,7 +11,7 @@ mod protection;
 mod software;
 mod summary;
 
-pub(in crate::pages) use software::version;
+pub(crate) use software::version;
 
 /// A part of a device's page. `name` is the value of the parameter `tab`.
 struct Section {

@@ -4,7 +4,7 @@ use crate::pages::parts;
 use crate::prelude::*;
 
 /// The effects of retiring a device.
-pub(in crate::pages) const RETIREMENT: &str = "A retired device keeps its record. Its work is deferred, and it leaves the lists and figures after 30 days off the network. Its traffic raises a finding.";
+pub(crate) const RETIREMENT: &str = "A retired device keeps its record. Its work is deferred, and it leaves the lists and figures after 30 days off the network. Its traffic raises a finding.";
 
 /// A button that sets the label `lifecycle`.
 fn stage_button(page: &Page, device: &Value, stage: &str, button: Html) -> Html {

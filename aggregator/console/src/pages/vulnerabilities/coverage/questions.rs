@@ -4,7 +4,7 @@ use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 
 use crate::answers;
-use crate::pages::devices::look_alikes;
+use crate::pages::inventory::devices::look_alikes;
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -47,7 +47,7 @@ fn link(page: &Page, question: &Value) -> Link {
         "look-alikes" => look_alikes::link(page, question),
         "product" => {
             let model = json!({"vendor": question["write"]["body"]["vendor"], "model": question["subjects"][0]["key"]});
-            crate::pages::models::products::link(page, &model)
+            crate::pages::vulnerabilities::models::products::link(page, &model)
         }
         _ => form_link(page, question),
     }

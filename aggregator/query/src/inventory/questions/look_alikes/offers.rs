@@ -7,7 +7,7 @@ use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_inventory::look_alikes::Part;
 use wardmesh_inventory::summary::built_in;
 
-use crate::device_search::{Alike, Kind};
+use crate::inventory::device_search::{Alike, Kind};
 
 /// The members that must agree for a proposal.
 const WITNESSES_MIN: u32 = 3;

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use wardmesh_common::id::DeviceId;
 
-use crate::device_search::Alike;
+use crate::inventory::device_search::Alike;
 
 /// A variant may be another family if it has one in so many of the group's hosts.
 const NOTABLE_ONE_IN: u32 = 12;

@@ -11,10 +11,10 @@ use wardmesh_vulnerabilities::feeds::is_unrelated;
 use super::fetch::{Fetcher, Status, shown};
 use super::index::{self, Listed};
 use super::sync::{Outages, Run, check_kind, fingerprint};
-use crate::commands::advisories::bulk::walk;
-use crate::commands::advisories::files::verify;
-use crate::commands::advisories::upload::Sent;
 use crate::commands::prelude::*;
+use crate::commands::vulnerabilities::advisories::bulk::walk;
+use crate::commands::vulnerabilities::advisories::files::verify;
+use crate::commands::vulnerabilities::advisories::upload::Sent;
 
 /// Documents between two saves of the cursor.
 const CHECKPOINT: usize = 500;

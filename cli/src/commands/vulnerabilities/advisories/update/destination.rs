@@ -11,11 +11,11 @@ use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 use wardmesh_vulnerabilities::advisories::records::sweep::Sweep;
 use wardmesh_vulnerabilities::exposures::WatchList;
 
-use crate::commands::advisories::bulk::{Importer, walk};
-use crate::commands::advisories::files;
-use crate::commands::advisories::saved::SavedState;
-use crate::commands::advisories::upload::{Sent, send, send_recalls};
 use crate::commands::prelude::*;
+use crate::commands::vulnerabilities::advisories::bulk::{Importer, walk};
+use crate::commands::vulnerabilities::advisories::files;
+use crate::commands::vulnerabilities::advisories::saved::SavedState;
+use crate::commands::vulnerabilities::advisories::upload::{Sent, send, send_recalls};
 use crate::failure::Exit;
 use crate::feeds::{self, PATH};
 

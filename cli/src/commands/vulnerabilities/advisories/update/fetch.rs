@@ -15,8 +15,8 @@ use url::Url;
 use wardmesh_connectors::outbound::{Trust, is_exempt, tunnelling};
 use wardmesh_files::FileError;
 
-use crate::commands::advisories::bulk::{ARCHIVE_BYTES_MAX, to_file};
 use crate::commands::prelude::*;
+use crate::commands::vulnerabilities::advisories::bulk::{ARCHIVE_BYTES_MAX, to_file};
 use crate::input::bounded;
 
 const REDIRECTS_MAX: usize = 5;

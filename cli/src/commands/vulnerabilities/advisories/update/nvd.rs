@@ -18,8 +18,8 @@ use wardmesh_vulnerabilities::feeds::freshness::{NVD_FIRST_YEAR, SYNCED, last_nv
 
 use super::fetch::Status;
 use super::sync::{Outages, Run};
-use crate::commands::advisories::files::hex_digest;
 use crate::commands::prelude::*;
+use crate::commands::vulnerabilities::advisories::files::hex_digest;
 
 const MODIFIED: &str = "modified";
 

@@ -18,8 +18,8 @@ use wardmesh_vulnerabilities::feeds;
 use super::destination::Destination;
 use super::fetch::{Fetched, Fetcher, Status, Validators, shown};
 use super::{csaf, nvd, osv, recalls};
-use crate::commands::advisories::upload::Sent;
 use crate::commands::prelude::*;
+use crate::commands::vulnerabilities::advisories::upload::Sent;
 use crate::progress;
 
 #[derive(Default, Serialize)]

@@ -1,6 +1,6 @@
 //! The head of a device's summary: whether a patient is at stake, what has happened, what to do, and whom to call.
 
-use crate::pages::findings;
+use crate::pages::detection::findings;
 use crate::prelude::*;
 
 /// Dependent devices, steps and servers that are shown. A link leads to the others.

@@ -62,7 +62,7 @@ fn identity(page: &Page, device: &Value) -> Html {
     };
     ui::card_with(
         "Identity",
-        html! { @if device["model"].is_string() { a href=(crate::pages::models::link(page, device)) { "About this model" } } },
+        html! { @if device["model"].is_string() { a href=(crate::pages::vulnerabilities::models::link(page, device)) { "About this model" } } },
         html! {
             dl.facts {
                 (ui::fact("Class", ui::label(device["class"].or("unidentified"))))
@@ -109,7 +109,7 @@ fn network(page: &Page, device: &Value, sharing: Html) -> Html {
         "Network",
         html! {
             dl.facts {
-                @for (label, name) in lists { (ui::fact(label, html! { @for one in device[name].items() { div { (crate::pages::address::link(page, &one.plain())) } } })) }
+                @for (label, name) in lists { (ui::fact(label, html! { @for one in device[name].items() { div { (crate::pages::inventory::address::link(page, &one.plain())) } } })) }
                 (ui::fact("Network", device["network_name"].or(device["network"].text())))
                 (sharing)
                 (ui::fact("Zone", device["zone"].text()))

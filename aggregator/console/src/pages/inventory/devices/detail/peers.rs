@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::service_name;
-use crate::pages::{address, period};
+use crate::pages::inventory::address;
+use crate::pages::period;
 use crate::prelude::*;
 
 const DAYS: u64 = 7;

@@ -42,7 +42,7 @@ fn title(software: &Value) -> String {
 }
 
 /// The version of a software, or each version with its source if they disagree.
-pub(in crate::pages) fn version(software: &Value, unknown: &str) -> Html {
+pub(crate) fn version(software: &Value, unknown: &str) -> Html {
     html! {
         @for claim in software["conflict"].items() {
             div { (claim["version"].text()) " (" (source_name(claim["source"].text())) ")" }

@@ -1,15 +1,15 @@
 //! The summary of a device: its head, its actions and findings, and last its risk with the reasons.
 
 use super::head;
-use crate::pages::devices::{context, service};
-use crate::pages::findings::brief_source;
+use crate::pages::detection::findings::brief_source;
+use crate::pages::inventory::devices::{context, service};
 use crate::prelude::*;
 
 const FINDINGS_SHOWN: usize = 5;
 
 pub(super) async fn tab(page: &Page, device: &Value, usage: &Value) -> Result<Html, Failure> {
     let id = device["id"].text();
-    let gap = crate::pages::coverage::detection_gap(page).await?;
+    let gap = crate::pages::vulnerabilities::coverage::detection_gap(page).await?;
     let head = head::show(page, device, usage, &gap).await?;
     let findings = page.take(brief_source().with("device", id), FINDINGS_SHOWN).await?;
     let findings = Table::new("Findings")
@@ -18,10 +18,10 @@ pub(super) async fn tab(page: &Page, device: &Value, usage: &Value) -> Result<Ht
         .rows(findings.items(), |finding| html! {
             td { (ui::status(finding["severity"].text())) }
             td.wide {
-                a href=(page.link("/findings").join(finding["id"].text())) { (crate::pages::findings::title(finding)) }
-                small { (ui::ago(page, &finding["last_seen"])) (crate::pages::findings::involvement(finding)) }
+                a href=(page.link("/findings").join(finding["id"].text())) { (crate::pages::detection::findings::title(finding)) }
+                small { (ui::ago(page, &finding["last_seen"])) (crate::pages::detection::findings::involvement(finding)) }
             }
-            td { (crate::pages::findings::status(finding)) }
+            td { (crate::pages::detection::findings::status(finding)) }
         });
     let remedies = remedies(page, device).await?;
     let attachment = context::attachment(page, device).await?;

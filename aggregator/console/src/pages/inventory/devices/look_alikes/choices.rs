@@ -1,7 +1,8 @@
 //! The answers to choose from: a question's offers, or the results of a search.
 
 use super::{key, link};
-use crate::pages::{models, parts};
+use crate::pages::parts;
+use crate::pages::vulnerabilities::models;
 use crate::prelude::*;
 
 /// Each choice has a digit, and the search takes the next one.

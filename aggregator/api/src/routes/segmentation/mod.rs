@@ -1,0 +1,4 @@
+//! Policies, virtual patches and their rules.
+
+pub(crate) mod groups;
+pub(crate) mod policies;
