@@ -55,6 +55,7 @@ pub mod offload;
 pub mod quota;
 pub mod random;
 pub mod remote_tools;
+pub mod rule;
 pub mod shutdown;
 pub mod sighting;
 pub mod space;

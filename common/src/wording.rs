@@ -1,5 +1,7 @@
 //! Labels and titles that the console, the CLI and notifications share.
 
+use crate::rule::RuleName;
+
 /// The prefix of a policy simulation's warnings about what may be blocked in future. The warnings
 /// are stored with this prefix, so it must not change.
 pub const FORECAST_MARK: &str = "Forecast: ";
@@ -51,15 +53,15 @@ pub fn label(keyword: &str) -> String {
 
 /// The display name of a detection rule, in standard security terms.
 pub fn rule_name(rule: &str) -> String {
-    label(match rule {
-        "unlike-its-kind" => return "Peer-group anomaly".to_owned(),
-        "certificate-ends" => "certificate_expiring",
-        "identity-concurrent" => "duplicate_identity",
-        "identity-moved" => "device_moved",
-        "sensor-forked" => "sensor_history_conflict",
-        "new-outside-peer" => "new_external_peer",
-        "sink-failing" => "notification_failing",
-        other => other,
+    label(match RuleName::find(rule) {
+        Some(RuleName::UnlikeItsKind) => return "Peer-group anomaly".to_owned(),
+        Some(RuleName::CertificateEnds) => "certificate_expiring",
+        Some(RuleName::IdentityConcurrent) => "duplicate_identity",
+        Some(RuleName::IdentityMoved) => "device_moved",
+        Some(RuleName::SensorForked) => "sensor_history_conflict",
+        Some(RuleName::NewOutsidePeer) => "new_external_peer",
+        Some(RuleName::SinkFailing) => "notification_failing",
+        _ => rule,
     })
 }
 

@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use wardmesh_common::event::{Attribute, Event, EventKind, Name, Party, Peer, Service};
 use wardmesh_common::map::HashKey;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use crate::decode::Packet;
@@ -58,10 +59,10 @@ const SILENCE: Duration = Duration::from_hours(1);
 /// Replaces `SILENCE` for signals that describe a lasting state rather than an incident, such as a
 /// protocol in daily use.
 const SILENCE_OF_STATES: Duration = Duration::from_hours(24);
-const STATES: [&str; 1] = ["legacy-protocol"];
+const STATES: [RuleName; 1] = [RuleName::LegacyProtocol];
 
 /// A `Signal` with this name becomes an event of the kind `Observation`, without a name or reason.
-const OBSERVATION: &str = "";
+const OBSERVATION: Option<RuleName> = None;
 
 const ROUTINE: &str = "signal.routine";
 
@@ -78,7 +79,7 @@ trait Watcher {
 #[derive(Clone, Debug, Default)]
 struct Signal {
     /// The signal's name in kebab case, describing an event or a state: `address-conflict`.
-    name: &'static str,
+    name: Option<RuleName>,
     /// A one-sentence explanation that does not repeat the evidence.
     reason: &'static str,
     at: Timestamp,
@@ -97,10 +98,10 @@ struct Signal {
 
 impl Signal {
     /// Creates a signal about an event's parties, with the attributes in `keys` as its evidence.
-    fn of(event: &Event, name: &'static str, reason: &'static str, keys: &[&str]) -> Self {
+    fn of(event: &Event, name: RuleName, reason: &'static str, keys: &[&str]) -> Self {
         let shown = event.attributes.iter().filter(|said| keys.contains(&said.key.as_ref()));
         Self {
-            name,
+            name: Some(name),
             reason,
             at: event.observed_at,
             interface: event.interface,
@@ -153,10 +154,12 @@ impl Signal {
     fn event(self) -> Event {
         let say =
             |key, text: &str| Attribute { key: Name::Borrowed(key), values: vec![text.to_owned()] };
-        let attributes = vec![say("signal.name", self.name), say("signal.reason", self.reason)];
         let (kind, attributes) = match self.name {
             OBSERVATION => (EventKind::Observation, Vec::new()),
-            _ => (EventKind::Signal, attributes),
+            Some(name) => (
+                EventKind::Signal,
+                vec![say("signal.name", name.as_str()), say("signal.reason", self.reason)],
+            ),
         };
         Event {
             observed_at: self.at,
@@ -173,7 +176,7 @@ impl Signal {
 
 /// The key for repeat suppression: a signal's name, source, peer and port, and whether it was
 /// routine.
-type About = (&'static str, Party, Option<IpAddr>, Option<u16>, bool);
+type About = (Option<RuleName>, Party, Option<IpAddr>, Option<u16>, bool);
 
 /// All detectors, and their recent signals for repeat suppression.
 pub(crate) struct Signals {
@@ -310,7 +313,7 @@ impl Signals {
             let is_routine = signal.proof.iter().any(|shown| shown.key == ROUTINE);
             let port = signal.service.as_ref().and_then(|service| service.port);
             let peer = signal.peer.and_then(|peer| peer.ip);
-            let is_state = STATES.contains(&signal.name);
+            let is_state = signal.name.is_some_and(|name| STATES.contains(&name));
             // For a signal in `STATES`, leave the MAC address out of the key if the IP address is
             // known. Only a server's own packets show its MAC address, so it would get two keys.
             let mac = signal.device.mac.filter(|_| !is_state || signal.device.ip.is_none());

@@ -4,10 +4,9 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use serde::Serialize;
-use wardmesh_common::id::TenantId;
-use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::wording::{campaign_title, prose};
-use wardmesh_domain::correlate::{CAMPAIGN, INCIDENT, INDICATOR_SEEN};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::{Endpoint, Facts};
 use wardmesh_domain::state::detection::finding_devices::Role;
@@ -17,12 +16,12 @@ pub use wardmesh_domain::state::detection::incident_title::began;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::profile::Category;
+use wardmesh_inventory::host_kinds::class_noun;
+use wardmesh_inventory::summary::primary_ip;
 
 pub(crate) use self::account::NO_DEPENDENTS;
 pub use self::account::{Account, Advice, DEPENDENTS, SOURCE_DEPENDENTS};
 pub use self::timeline::Step;
-use wardmesh_inventory::host_kinds::class_noun;
-use wardmesh_inventory::summary::primary_ip;
 
 use crate::guides;
 
@@ -143,7 +142,7 @@ pub struct FindingFacts {
 
 /// Whether it is a campaign or an incident.
 pub fn has_parts(finding: &Finding) -> bool {
-    [CAMPAIGN, INCIDENT].contains(&finding.rule.as_str())
+    RuleName::find(&finding.rule).is_some_and(RuleName::has_parts)
 }
 
 /// A device as a reader of all `sites`, or of some, sees it.
@@ -177,7 +176,7 @@ impl FindingFacts {
         let source = facts.source.map(end);
         let title = with_actors(state, finding, |actor| end(actor).label());
         let (device_count, mut affected) = affected(state, finding);
-        if finding.rule == INCIDENT {
+        if finding.rule == RuleName::Incident {
             // The acting hosts are named first, in the order in which they began.
             let place =
                 |id: &DeviceId| finding.devices.iter().position(|own| state.whole_of(*own) == *id);
@@ -185,7 +184,7 @@ impl FindingFacts {
         }
         let mut reached = BTreeSet::from_iter(state.members_of(finding, Role::Reached).into_keys());
         // An incident also puts the devices that it acts from, or has silenced, at stake.
-        reached.extend(affected.iter().filter(|_| finding.rule == INCIDENT));
+        reached.extend(affected.iter().filter(|_| finding.rule == RuleName::Incident));
         let reached: Vec<_> = reached.into_iter().filter_map(&device).collect();
         let medical =
             || reached.iter().filter(|device| device.category() == Some(Category::Medical));
@@ -221,7 +220,8 @@ impl FindingFacts {
 /// A finding's title with another label in place of each acting host's address. Sites may share addresses.
 /// This is for stored titles: build a new rule's title from its facts.
 fn with_actors(state: &State, finding: &Finding, label: impl Fn(Endpoint) -> String) -> String {
-    let parts = if finding.rule == INCIDENT { state.campaign_parts(finding) } else { Vec::new() };
+    let parts =
+        if finding.rule == RuleName::Incident { state.campaign_parts(finding) } else { Vec::new() };
     let actor = |one: &Finding| Some((traffic(state, one).source?, one.own_sites().to_vec()));
     let actors: Vec<_> =
         parts.iter().filter_map(|part| actor(part)).chain(actor(finding)).collect();
@@ -247,20 +247,22 @@ pub fn display_title<'a>(
 ) -> String {
     let name = |id| device(id).and_then(|device| Host::of(&device).name);
     let subject = || finding.devices.iter().find_map(|id| name(*id));
-    let title = match (finding.rule.as_str(), is_whole) {
-        (CAMPAIGN, _) => {
+    let title = match (RuleName::find(&finding.rule), is_whole) {
+        (Some(RuleName::Campaign), _) => {
             return campaign_title(&finding.cause.subject, is_whole.then_some(finding.sites.len()));
         }
-        ("identity-moved", true) => {
+        (Some(RuleName::IdentityMoved), true) => {
             format!("{} moved between sites", subject().as_deref().unwrap_or("A device"))
         }
-        ("identity-concurrent", true) => {
+        (Some(RuleName::IdentityConcurrent), true) => {
             format!(
                 "{} was active at several sites at once",
                 subject().as_deref().unwrap_or("A device")
             )
         }
-        (INCIDENT, true) if let Some(title) = account::title(state, finding, &device) => {
+        (Some(RuleName::Incident), true)
+            if let Some(title) = account::title(state, finding, &device) =>
+        {
             return title;
         }
         _ => with_actors(state, finding, |actor| {
@@ -288,7 +290,7 @@ fn affected(state: &State, finding: &Finding) -> (usize, Vec<DeviceId>) {
             .is_some_and(|one| one.sites == finding.sites)
     };
     let context =
-        state.context_of(finding).filter(|_| finding.rule != INDICATOR_SEEN || is_whole());
+        state.context_of(finding).filter(|_| finding.rule != RuleName::IndicatorSeen || is_whole());
     if let Some(context) = context.filter(|context| context.device_count > WALKED_MAX) {
         return (context.device_count as usize, finding.devices.clone());
     }
@@ -314,7 +316,7 @@ pub fn traffic(state: &State, finding: &Finding) -> Facts {
 }
 
 fn techniques(state: &State, finding: &Finding) -> Vec<String> {
-    if finding.rule == INCIDENT {
+    if finding.rule == RuleName::Incident {
         return Vec::from_iter(BTreeSet::from_iter(
             state.campaign_parts(finding).iter().flat_map(|part| techniques(state, part)),
         ));
@@ -322,10 +324,10 @@ fn techniques(state: &State, finding: &Finding) -> Vec<String> {
     if let Some(occurred) = finding.detail.get(TECHNIQUES) {
         return occurred.split(", ").map(str::to_owned).collect();
     }
-    let techniques = match finding.rule.as_str() {
-        CAMPAIGN => guides::techniques(&finding.cause.subject)
-            .or_else(|| guides::techniques(INDICATOR_SEEN)),
-        rule => guides::techniques(rule),
+    let techniques = match RuleName::find(&finding.rule) {
+        Some(RuleName::Campaign) => guides::techniques(&finding.cause.subject)
+            .or_else(|| guides::techniques(RuleName::IndicatorSeen.as_str())),
+        _ => guides::techniques(&finding.rule),
     };
     techniques.unwrap_or_default().to_vec()
 }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use serde::Deserialize;
+use wardmesh_common::with_rule_names;
 
 pub mod cards;
 
@@ -40,100 +41,14 @@ pub struct Guide {
 }
 
 macro_rules! guides {
-    ($($rule:literal,)*) => {
+    ($($variant:ident $rule:literal,)*) => {
         /// The guides by the names of their rules.
         const GUIDES: &[(&str, &str)] =
             &[$(($rule, include_str!(concat!("../../guides/", $rule, ".toml")))),*];
     };
 }
 
-guides! {
-    "address-conflict",
-    "admin-token-used",
-    "arp-poisoning",
-    "arp-scan",
-    "audit-undelivered",
-    "backup-failing",
-    "beacon",
-    "bulk-dicom-transfer",
-    "campaign",
-    "capacity-low",
-    "certificate-ends",
-    "class-changed",
-    "cleartext-credentials",
-    "clinical-data-in-clear",
-    "clock-suspect",
-    "connection-flood",
-    "connector-failing",
-    "device-impersonation",
-    "devices-silent",
-    "dicom-harvesting",
-    "dicom-refusals",
-    "dicom-title-sweep",
-    "directory-listing",
-    "directory-replication",
-    "dns-tunnel",
-    "feeds-failing",
-    "fhir-harvesting",
-    "first-access",
-    "first-write",
-    "group-token-expires",
-    "hard-coded-peer",
-    "history-incomplete",
-    "history-lagging",
-    "hl7-impersonation",
-    "host-scan",
-    "identity-concurrent",
-    "identity-moved",
-    "identity-vendor-duplicate",
-    "inbound-access",
-    "incident",
-    "indicator-seen",
-    "inventory-full",
-    "legacy-protocol",
-    "mass-file-change",
-    "medical-device-polled",
-    "name-spoofing",
-    "new-device",
-    "new-model",
-    "new-outside-peer",
-    "new-service",
-    "new-site-peer",
-    "new-tls-client",
-    "node-disk-full",
-    "other-dns-servers",
-    "password-attack",
-    "policy-drift",
-    "policy-interruption",
-    "policy-retirement",
-    "policy-violated",
-    "port-scan",
-    "pump-server-changed",
-    "recovery-file-access",
-    "remote-administration",
-    "remote-control-tool",
-    "retired-device",
-    "risky-habits",
-    "second-dhcp-server",
-    "second-router",
-    "sensor-blind",
-    "sensor-cloned",
-    "sensor-disk-full",
-    "sensor-forked",
-    "sensor-silent",
-    "sign-in-throttled",
-    "sign-in-wrong-codes",
-    "sink-failing",
-    "site-blind",
-    "suricata-alert",
-    "ticket-harvesting",
-    "token-reused",
-    "unapproved-remote-access",
-    "unlike-its-kind",
-    "unusual-outbound-volume",
-    "unusual-transfer",
-    "unusual-upload",
-}
+with_rule_names!(guides);
 
 /// The rules that have a guide, in alphabetical order.
 pub fn rules() -> impl Iterator<Item = &'static str> {
@@ -165,7 +80,8 @@ mod tests {
 
     #[test]
     fn every_rule_has_a_guide_that_harms_nobody() {
-        let mut rules: Vec<_> = RULES.iter().flat_map(|rule| rule.names()).copied().collect();
+        let mut rules: Vec<_> =
+            RULES.iter().flat_map(|rule| rule.names()).map(|rule| rule.as_str()).collect();
         rules.sort_unstable();
         assert_eq!(GUIDES.iter().map(|(name, _)| *name).collect::<Vec<_>>(), rules);
         for (name, text) in GUIDES {

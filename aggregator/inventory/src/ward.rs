@@ -29,7 +29,7 @@ use wardmesh_domain::state::command::{Action, Command};
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::labels::{Label, Speaker};
-use wardmesh_domain::state::testkit::{Feed, Fleet, at, tenant};
+use wardmesh_domain::state::testkit::{Feed, at, tenant};
 use wardmesh_store::rollups::{DAY, HOUR, Rollups};
 
 use crate::profiling::Profiler;

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::net::Transport;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
 use wardmesh_domain::correlate::Severity;
@@ -13,7 +14,6 @@ use wardmesh_domain::state::resources::segmentation::{Family, Protocol, Revision
 
 use crate::deployed::Deployed;
 use crate::interruption::{Call, Ground, Outcome, is_vital};
-use crate::monitor::INTERRUPTION;
 use crate::rulesets::rollback;
 use crate::sample_of;
 use crate::site::{Devices, Site};
@@ -47,7 +47,7 @@ pub(super) fn interruption(deployed: &Deployed, all: &[Call<'_>], site: &Site) -
     };
     let severity = if is_critical(first) { Severity::Critical } else { Severity::High };
     let mut alert = with_flows(
-        alert(INTERRUPTION, policy, site, severity, title, Timestamp::EPOCH),
+        alert(RuleName::PolicyInterruption, policy, site, severity, title, Timestamp::EPOCH),
         &[first.conversation],
         site,
     )?;
@@ -82,7 +82,7 @@ fn peer_details(peers: &[IpAddr]) -> impl Iterator<Item = (String, String)> {
 }
 
 pub(super) fn alert(
-    rule: &str,
+    rule: RuleName,
     policy: &Revision,
     site: &Site,
     severity: Severity,

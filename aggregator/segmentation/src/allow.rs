@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use wardmesh_common::id::SiteId;
+use wardmesh_common::rule::RuleName;
 use wardmesh_domain::state::detection::alerts::Facts;
 use wardmesh_domain::state::resources::segmentation::Draft;
 
 use crate::blocked::{Verdict, groups};
 use crate::deployed::Deployed;
 use crate::grant::{self, ALLOWED, Amendment};
-use crate::monitor::{INTERRUPTION, VIOLATED};
 use crate::reach::Service;
 use crate::resolve::resolve;
 use crate::ruleset::Ruleset;
@@ -19,7 +19,7 @@ use crate::traffic::{Conversation, History};
 
 /// Whether findings of a rule are about traffic that a policy could allow.
 pub fn applies_to(rule: &str) -> bool {
-    [INTERRUPTION, VIOLATED].contains(&rule)
+    rule == RuleName::PolicyInterruption || rule == RuleName::PolicyViolated
 }
 
 /// The blocked calls behind an interruption.

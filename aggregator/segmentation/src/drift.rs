@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::Severity;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
@@ -14,7 +15,7 @@ use crate::alerts::{alert, with_flows};
 use crate::deployed::Deployed;
 use crate::ipv6::Cover;
 use crate::mitigation::untrusted_exemptions;
-use crate::monitor::{DRIFT, Ended, Report};
+use crate::monitor::{Ended, Report};
 use crate::resolve::refreshed;
 use crate::roles::Derived;
 use crate::ruleset::Ruleset;
@@ -48,11 +49,15 @@ impl Cause {
     }
 
     pub(super) fn key(self, policy: &str, site: &SiteId) -> AlertKey {
-        AlertKey::new(DRIFT, Some(site.clone()), &format!("{policy}{}", self.suffix()))
+        AlertKey::new(
+            RuleName::PolicyDrift,
+            Some(site.clone()),
+            &format!("{policy}{}", self.suffix()),
+        )
     }
 
     pub(super) fn is_of(self, key: &AlertKey) -> bool {
-        key.rule == DRIFT && key.key.ends_with(self.suffix())
+        key.rule == RuleName::PolicyDrift && key.key.ends_with(self.suffix())
     }
 }
 
@@ -209,7 +214,7 @@ impl Reporter<'_> {
 
     fn alert(&self, cause: Cause, severity: Severity, title: String) -> Alert {
         let policy = &self.deployed.policy;
-        let mut alert = alert(DRIFT, policy, self.site, severity, title, self.now);
+        let mut alert = alert(RuleName::PolicyDrift, policy, self.site, severity, title, self.now);
         alert.key = cause.key(&policy.name, &self.site.id);
         alert
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::Severity;
 use wardmesh_domain::state::calendar::Times;
@@ -19,8 +20,6 @@ const MEDICAL_STAYS: Duration = Duration::from_hours(7 * 24);
 
 /// A firewall may stop enforcing a list that it cannot fetch, so the finding comes this long before a token expires.
 const TOKEN_NOTICE: Duration = Duration::from_hours(30 * 24);
-
-const TOKEN_EXPIRES: &str = "group-token-expires";
 
 /// The filters whose values a device can claim for itself, and their fields.
 const CLAIMED: [(&str, Field); 8] = [
@@ -112,7 +111,7 @@ pub fn review_tokens(state: &State) -> BTreeMap<TenantId, Alerts> {
     {
         let (name, until) = (&group.settings.name, group.settings.until.to_rfc3339_millis());
         let key = AlertKey::new(
-            TOKEN_EXPIRES,
+            RuleName::GroupTokenExpires,
             group.settings.site.clone(),
             &format!("{name} {until:.10}"),
         );
@@ -127,13 +126,12 @@ pub fn review_tokens(state: &State) -> BTreeMap<TenantId, Alerts> {
             all.entry(group.tenant.clone()).or_default().raise.push(alert);
         }
     }
-    let pending =
-        Finding::all(state).filter(|one| one.rule == TOKEN_EXPIRES && one.status.is_pending());
+    let pending = Finding::all(state)
+        .filter(|one| one.rule == RuleName::GroupTokenExpires && one.status.is_pending());
     for finding in pending.filter(|one| !due.contains(&one.id)) {
-        let key = finding
-            .detail
-            .get("group")
-            .map(|key| AlertKey::new(TOKEN_EXPIRES, finding.sites.first().cloned(), key));
+        let key = finding.detail.get("group").map(|key| {
+            AlertKey::new(RuleName::GroupTokenExpires, finding.sites.first().cloned(), key)
+        });
         all.entry(finding.cause.tenant.clone()).or_default().clear.extend(key);
     }
     all

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_detection::findings::traffic;
 use wardmesh_domain::correlate::Severity;
@@ -27,11 +28,6 @@ use crate::ruleset::Ruleset;
 use crate::selection::Selection;
 use crate::site::{Devices, Site};
 use crate::traffic::{Conversation, Flow, History, Traffic};
-
-pub(super) const VIOLATED: &str = "policy-violated";
-pub(super) const DRIFT: &str = "policy-drift";
-pub(super) const INTERRUPTION: &str = "policy-interruption";
-const RETIREMENT: &str = "policy-retirement";
 
 /// Ends the key of a finding about outages.
 const OUTAGE: &str = ", outage";
@@ -78,14 +74,24 @@ struct Unanswered {
 
 /// The keys of a deployment's findings about cuts and about outages.
 fn interruption_keys(policy: &str, site: &SiteId) -> [AlertKey; 2] {
-    ["", OUTAGE]
-        .map(|suffix| AlertKey::new(INTERRUPTION, Some(site.clone()), &format!("{policy}{suffix}")))
+    ["", OUTAGE].map(|suffix| {
+        AlertKey::new(
+            RuleName::PolicyInterruption,
+            Some(site.clone()),
+            &format!("{policy}{suffix}"),
+        )
+    })
 }
 
 /// Whether an alert tells nothing beyond a finished finding about cuts, which in release 0.5.0 also held the outages.
 fn is_finished_outage(state: &State, tenant: &TenantId, alert: &Alert) -> bool {
-    let policy = alert.key.key.strip_suffix(OUTAGE).filter(|_| alert.key.rule == INTERRUPTION);
-    let former = policy.map(|policy| AlertKey::new(INTERRUPTION, alert.key.site.clone(), policy));
+    let policy = alert
+        .key
+        .key
+        .strip_suffix(OUTAGE)
+        .filter(|_| alert.key.rule == RuleName::PolicyInterruption);
+    let former = policy
+        .map(|policy| AlertKey::new(RuleName::PolicyInterruption, alert.key.site.clone(), policy));
     let finding = former.and_then(|key| state.finding_of(tenant, &key));
     finding.is_some_and(|one| !one.status.is_pending() && alert.at <= one.last_seen)
 }
@@ -214,7 +220,8 @@ impl Watched {
                 policy.name,
                 site.id
             );
-            let mut alert = alert(RETIREMENT, policy, site, Severity::Low, title, now);
+            let mut alert =
+                alert(RuleName::PolicyRetirement, policy, site, Severity::Low, title, now);
             alert.key.key = format!("{}, revision {}", policy.name, policy.number);
             alert.devices.extend(devices);
             report.alerts.push(alert);
@@ -269,10 +276,23 @@ impl Watched {
             let (stopped, others): (Vec<_>, Vec<_>) = flows.into_iter().partition(|one| {
                 !one.answered && !one.is_outbound() && !scans.contains(&one.flow())
             });
-            let violation =
-                alert(VIOLATED, policy, site, Severity::Medium, title, Timestamp::EPOCH);
+            let violation = alert(
+                RuleName::PolicyViolated,
+                policy,
+                site,
+                Severity::Medium,
+                title,
+                Timestamp::EPOCH,
+            );
             let title = format!("Policy '{}' stopped administration at {}", policy.name, site.id);
-            let mut attempt = alert(VIOLATED, policy, site, Severity::Low, title, Timestamp::EPOCH);
+            let mut attempt = alert(
+                RuleName::PolicyViolated,
+                policy,
+                site,
+                Severity::Low,
+                title,
+                Timestamp::EPOCH,
+            );
             attempt.key.key += ", administration";
             with_flows(violation, &others, site)
                 .into_iter()
@@ -328,7 +348,8 @@ impl Report {
         let is_waiting = |finding: &Finding| {
             let facts = traffic(state, finding);
             let ends = facts.source.and_then(|one| one.ip).zip(facts.peer.and_then(|one| one.ip));
-            finding.rule == INTERRUPTION && ends.is_some_and(|ends| self.waiting.contains(&ends))
+            finding.rule == RuleName::PolicyInterruption
+                && ends.is_some_and(|ends| self.waiting.contains(&ends))
         };
         self.ended.retain(|Ended { key, as_of }| {
             state.finding_of(tenant, key).is_some_and(|finding| {
@@ -347,12 +368,14 @@ impl Report {
             let mut is_new =
                 alert.at > finding.last_seen || alert.devices.iter().any(|id| !known.contains(id));
             // A finding takes its text only from an alert of its own severity, and this one must name every peer.
-            if alert.key.rule == INTERRUPTION && finding.status.is_pending() {
+            if alert.key.rule == RuleName::PolicyInterruption && finding.status.is_pending() {
                 alert.severity = alert.severity.max(finding.severity);
                 is_new |= alert.detail.get("peers") != finding.detail.get("peers");
             }
             alert.at = alert.at.max(finding.last_seen.plus(Duration::from_nanos(1)));
-            is_new && alert.key.rule != RETIREMENT && !Cause::Export.is_of(&alert.key)
+            is_new
+                && alert.key.rule != RuleName::PolicyRetirement
+                && !Cause::Export.is_of(&alert.key)
         });
     }
 }

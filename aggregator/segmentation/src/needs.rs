@@ -5,17 +5,14 @@ use std::net::IpAddr;
 use std::ops::Deref;
 use std::sync::LazyLock;
 
-use serde::Deserialize;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::segmentation::{
     Direction, Family, MULTICAST_GROUPS, Peer, Ports, Prefix, Protocol, Resolution,
 };
 use wardmesh_inventory::classify::Knowledge;
-use wardmesh_inventory::host_kinds::{is_a, is_care_host};
-use wardmesh_inventory::services::call::Call;
+use wardmesh_inventory::host_kinds::is_care_host;
 use wardmesh_inventory::services::needs::{ClassNeed, OtherEnd, class_needs};
-use wardmesh_inventory::summary::built_in;
 use wardmesh_store::rollups::End;
 
 use crate::addresses::AddressSet;

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_detection::findings::{began, traffic};
-use wardmesh_domain::correlate::{INDICATOR_SEEN, Severity, catalogue};
+use wardmesh_domain::correlate::{Severity, catalogue};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::Facts;
 use wardmesh_domain::state::detection::findings::Finding;
@@ -14,16 +15,8 @@ use wardmesh_domain::state::inventory::devices::LATENESS;
 use wardmesh_domain::state::inventory::standing::Period;
 use wardmesh_domain::state::resources::segmentation::Direction;
 
-use crate::monitor::{DRIFT, INTERRUPTION, VIOLATED};
 use crate::ruleset::Ruleset;
 use crate::traffic::Conversation;
-
-/// Rules about weak but intended traffic.
-const HYGIENE: [&str; 4] =
-    ["address-conflict", "cleartext-credentials", "legacy-protocol", INTERRUPTION];
-
-/// Rules that name the devices but not each of their external peers.
-const EXTERNAL: [&str; 3] = ["hard-coded-peer", "new-outside-peer", INDICATOR_SEEN];
 
 #[derive(Default)]
 pub(super) struct Suspicions {
@@ -54,9 +47,9 @@ fn broken_rules(state: &State, finding: &Finding, site: &SiteId) -> Option<(Rule
     let (tenant, name) = (&finding.cause.tenant, finding.detail.get("policy")?);
     let rollout = state.rollouts(tenant, name).into_iter().find(|one| one.site == *site)?;
     let (number, resolution, since) =
-        match (finding.rule.as_str(), &rollout.deployment, &rollout.approval) {
-            (DRIFT, Some(one), _) => (one.revision, &one.resolution, one.at),
-            (VIOLATED, _, Some(one)) => {
+        match (RuleName::find(&finding.rule), &rollout.deployment, &rollout.approval) {
+            (Some(RuleName::PolicyDrift), Some(one), _) => (one.revision, &one.resolution, one.at),
+            (Some(RuleName::PolicyViolated), _, Some(one)) => {
                 (one.simulation.revision, &one.simulation.resolution, one.at)
             }
             _ => return None,
@@ -74,13 +67,14 @@ impl Suspicions {
             .filter(|one| one.severity >= Severity::Medium && one.sites.contains(site))
         {
             let rule = finding.rule.as_str();
-            if HYGIENE.contains(&rule)
+            let row = catalogue::find(rule);
+            if row.is_some_and(|row| row.is_hygiene)
                 || !finding.status.is_pending()
                 || state.suppression_of(finding).is_some()
             {
                 continue;
             }
-            if EXTERNAL.contains(&rule) {
+            if row.is_some_and(|row| row.omits_peers) || rule == RuleName::IndicatorSeen {
                 for device in state.devices_of(finding) {
                     all.external
                         .entry(state.whole_of(device))

@@ -4,6 +4,7 @@
 //! An alert's packet, payload and metadata are never read.
 
 use wardmesh_common::event::{Attribute, Event, EventKind, Name};
+use wardmesh_common::rule::RuleName;
 
 use super::line::{Line, protocol};
 use super::{Kind, Read};
@@ -14,7 +15,7 @@ fn alert(line: &Line<'_>, out: &mut Vec<Event>) {
     let text = |name| line.record.text(name);
     let rule = format!("{}:{}", text("alert.gid"), text("alert.signature_id"));
     let said = [
-        ("signal.name", "suricata-alert".to_owned()),
+        ("signal.name", RuleName::SuricataAlert.to_string()),
         ("signal.reason", "a rule of Suricata matched".to_owned()),
         ("alert.signature", text("alert.signature")),
         ("alert.rule", rule),

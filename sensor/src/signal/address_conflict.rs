@@ -9,6 +9,7 @@ use std::time::Duration;
 use wardmesh_common::event::Event;
 use wardmesh_common::map::HashKey;
 use wardmesh_common::net::MacAddress;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::arp_poisoning::is_team;
@@ -200,7 +201,8 @@ impl Watcher for AddressConflict {
             && event.observed_at.since(at) < AT_ONCE
         {
             let reason = "two stations claim one address within minutes";
-            let mut signal = Signal::of(event, "address-conflict", reason, &["arp.ip", "ndp.ip"]);
+            let mut signal =
+                Signal::of(event, RuleName::AddressConflict, reason, &["arp.ip", "ndp.ip"]);
             signal.show("signal.other_mac", vec![before.to_string()]);
             let changed = claims.changed_at.replace(event.observed_at);
             if is_leased {

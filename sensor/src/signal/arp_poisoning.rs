@@ -10,6 +10,7 @@ use std::time::Duration;
 use wardmesh_common::event::Peer;
 use wardmesh_common::map::HashKey;
 use wardmesh_common::net::{MacAddress, ip_text};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::memory::Memory;
@@ -175,7 +176,7 @@ fn signal(
     victim: Option<IpAddr>,
 ) -> Signal {
     let mut signal =
-        probe.signal("arp-poisoning", "a station forges ARP replies for another's address");
+        probe.signal(RuleName::ArpPoisoning, "a station forges ARP replies for another's address");
     signal.peer = victim.map(|ip| Peer { mac: None, ip: Some(ip), port: None });
     signal.show("signal.claimed", vec![ip_text(claimed)]);
     signal.show("signal.other_mac", holder.iter().map(MacAddress::to_string).collect());

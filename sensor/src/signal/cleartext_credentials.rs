@@ -1,6 +1,7 @@
 //! Detects logins that are sent in clear text. Events name the kind of login, not the credential.
 
 use wardmesh_common::event::Event;
+use wardmesh_common::rule::RuleName;
 
 use super::{Signal, Watcher};
 
@@ -15,7 +16,7 @@ impl Watcher for CleartextCredentials {
         let mut logins = event.attributes.iter().filter(|said| said.key.ends_with(".credentials"));
         if let Some(said) = logins.find(|said| said.values.iter().any(is_open)) {
             let (name, reason) =
-                ("cleartext-credentials", "a login went over the network in clear");
+                (RuleName::CleartextCredentials, "a login went over the network in clear");
             signals.push(Signal::of(event, name, reason, &[&said.key]));
         }
     }

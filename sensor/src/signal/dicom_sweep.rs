@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use wardmesh_common::event::Event;
 use wardmesh_common::map::HashKey;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::memory::Memory;
@@ -149,7 +150,7 @@ impl Watcher for DicomSweep {
                     self.pending.push(
                         at,
                         client,
-                        Signal::of(event, "dicom-title-sweep", reason, &keys),
+                        Signal::of(event, RuleName::DicomTitleSweep, reason, &keys),
                     );
                 }
             }
@@ -164,7 +165,7 @@ impl Watcher for DicomSweep {
                 if tries.refusals == REFUSALS_MAX && !tries.is_guessing(event.observed_at) {
                     let reason = "a server refuses one client over and over";
                     let keys = ["dicom.result", "dicom.reason"];
-                    signals.push(Signal::of(event, "dicom-refusals", reason, &keys));
+                    signals.push(Signal::of(event, RuleName::DicomRefusals, reason, &keys));
                 }
             }
             _ => {}

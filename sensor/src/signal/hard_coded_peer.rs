@@ -6,6 +6,7 @@
 use std::net::{IpAddr, Ipv4Addr};
 
 use wardmesh_common::event::{Event, EventKind};
+use wardmesh_common::rule::RuleName;
 
 use super::{Signal, Watcher};
 
@@ -17,7 +18,7 @@ impl Watcher for HardCodedPeer {
         let Some(IpAddr::V4(ip)) = peer.filter(|_| event.kind == EventKind::Flow) else { return };
         if ip.octets().starts_with(&Ipv4Addr::new(202, 114, 4, 0).octets()[..3]) {
             let reason = "it calls 202.114.4.0/24, which is written into Contec CMS8000 monitors";
-            signals.push(Signal::of(event, "hard-coded-peer", reason, &[]));
+            signals.push(Signal::of(event, RuleName::HardCodedPeer, reason, &[]));
         }
     }
 }

@@ -3,6 +3,7 @@
 
 use wardmesh_common::event::Event;
 use wardmesh_common::net::is_public;
+use wardmesh_common::rule::RuleName;
 
 use super::{Signal, Watcher};
 
@@ -25,7 +26,7 @@ impl Watcher for LeavingInClear {
         let ends = [event.device.ip, event.peer.and_then(|peer| peer.ip)];
         if ends.iter().flatten().any(is_public) && ends.iter().flatten().any(|ip| !is_public(ip)) {
             let reason = "clinical messages leave the facility unencrypted";
-            let mut signal = Signal::of(event, "clinical-data-in-clear", reason, &[]);
+            let mut signal = Signal::of(event, RuleName::ClinicalDataInClear, reason, &[]);
             signal.show("signal.protocol", vec![protocol.to_owned()]);
             signals.push(signal);
         }

@@ -1,6 +1,7 @@
 //! Detects obsolete, insecure protocols and protocol versions.
 
 use wardmesh_common::event::{Attribute, Event, Party, Peer};
+use wardmesh_common::rule::RuleName;
 
 use super::{Signal, Watcher};
 
@@ -39,13 +40,13 @@ impl Watcher for LegacyProtocol {
             if let Some((unfit, reason)) = obsolete_values(key)
                 && values.iter().any(|value| unfit.contains(&value.as_str()))
             {
-                let signal = Signal::of(event, "legacy-protocol", reason, &[key]);
+                let signal = Signal::of(event, RuleName::LegacyProtocol, reason, &[key]);
                 signals.push(if key == POLLED { of_agent(signal) } else { signal });
             }
         }
         let protocol = event.service.as_ref().and_then(|service| service.protocol.as_deref());
         if let Some((_, reason)) = SPOKEN.iter().find(|(name, _)| Some(*name) == protocol) {
-            signals.push(of_server(Signal::of(event, "legacy-protocol", reason, &[])));
+            signals.push(of_server(Signal::of(event, RuleName::LegacyProtocol, reason, &[])));
         }
     }
 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use wardmesh_common::event::Event;
 use wardmesh_common::map::HashKey;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::memory::Memory;
@@ -62,7 +63,12 @@ impl Watcher for NameSpoofing {
         }
         if names.hashes.len() > NAMES_MAX {
             let reason = "one station answers to the names of many";
-            signals.push(Signal::of(event, "name-spoofing", reason, &["llmnr.name", "nbns.name"]));
+            signals.push(Signal::of(
+                event,
+                RuleName::NameSpoofing,
+                reason,
+                &["llmnr.name", "nbns.name"],
+            ));
         }
     }
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use wardmesh_common::event::Event;
 use wardmesh_common::map::HashKey;
 use wardmesh_common::net::MacAddress;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::memory::{Few, Memory};
@@ -98,12 +99,13 @@ impl Offer {
     fn new_server(&self, event: &Event) -> Signal {
         let (name, reason) = match self.way {
             Protocol::Router => (
-                "second-router",
+                RuleName::SecondRouter,
                 "a router that was not there before advertises itself to every device",
             ),
-            Protocol::Dhcp | Protocol::Dhcpv6 => {
-                ("second-dhcp-server", "a server that was not there before hands out addresses")
-            }
+            Protocol::Dhcp | Protocol::Dhcpv6 => (
+                RuleName::SecondDhcpServer,
+                "a server that was not there before hands out addresses",
+            ),
         };
         Signal::of(event, name, reason, &SHOWN)
     }
@@ -199,10 +201,13 @@ impl Watcher for NewServer {
         // servers.
         if let Some(before) = resolvers.filter(|_| !offer.is_to_relay) {
             let reason = "devices are told to ask other name servers than before";
-            let mut signal = Signal::of(event, "other-dns-servers", reason, &SHOWN);
+            let mut signal = Signal::of(event, RuleName::OtherDnsServers, reason, &SHOWN);
             signal.show("signal.before", before.texts());
             if is_new {
-                signal.show("signal.part_of", vec![offer.new_server(event).name.to_owned()]);
+                signal.show(
+                    "signal.part_of",
+                    Vec::from_iter(offer.new_server(event).name.map(|name| name.to_string())),
+                );
             }
             signals.push(signal);
         }

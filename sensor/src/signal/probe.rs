@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use wardmesh_common::event::{Counter, Event, EventKind, Name, Party, Peer};
 use wardmesh_common::net::MacAddress;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::{Signal, segment};
@@ -124,9 +125,16 @@ impl Probe {
 
     /// A signal about the sender, with its IP address only if the probe is a SYN. An ARP sender's
     /// IP address is just a claim.
-    pub(super) fn signal(&self, name: &'static str, reason: &'static str) -> Signal {
+    pub(super) fn signal(&self, name: impl Into<Option<RuleName>>, reason: &'static str) -> Signal {
         let ip = (self.kind == Kind::Syn).then_some(self.source);
         let device = Party { mac: self.source_mac, ip, vlan: self.vlan };
-        Signal { name, reason, at: self.at, interface: self.interface, device, ..Signal::default() }
+        Signal {
+            name: name.into(),
+            reason,
+            at: self.at,
+            interface: self.interface,
+            device,
+            ..Signal::default()
+        }
     }
 }

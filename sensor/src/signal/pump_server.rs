@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use wardmesh_common::calls::NO_DATA;
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_common::map::HashKey;
+use wardmesh_common::rule::RuleName;
 
 use super::memory::{Few, Memory};
 use super::{Signal, Watcher};
@@ -33,7 +34,7 @@ impl Watcher for PumpServer {
             let servers = self.0.of((event.device.vlan, pump));
             if servers.lacks(&server) {
                 let reason = "an infusion pump reports to another server";
-                let mut signal = Signal::of(event, "pump-server-changed", reason, &[]);
+                let mut signal = Signal::of(event, RuleName::PumpServerChanged, reason, &[]);
                 signal.show("signal.before", servers.texts());
                 signals.push(signal);
             }

@@ -8,6 +8,7 @@ use std::net::IpAddr;
 use wardmesh_common::event::{Peer, Service};
 use wardmesh_common::map::HashKey;
 use wardmesh_common::net::{MacAddress, Transport, ip_text, is_public};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::Signal;
@@ -123,7 +124,7 @@ impl Scan {
         while let Some(report) = self.hosts.due(now) {
             let Probe { source, target, port, .. } = report.probe;
             let mut signal =
-                sweep(&report, "host-scan", "one station tries one port of many hosts");
+                sweep(&report, RuleName::HostScan, "one station tries one port of many hosts");
             signal.service = Some(tcp(Some(port)));
             // This is probably browsing. A web proxy keeps contacting new servers, so apply repeat
             // suppression and restart the count instead of sending follow-up reports.
@@ -141,8 +142,11 @@ impl Scan {
             }
         }
         while let Some(report) = self.link.due(now) {
-            let mut signal =
-                sweep(&report, "arp-scan", "one station asks for many addresses of its network");
+            let mut signal = sweep(
+                &report,
+                RuleName::ArpScan,
+                "one station asks for many addresses of its network",
+            );
             signal.show("signal.address", vec![ip_text(report.probe.source)]);
             signals.push(signal);
         }
@@ -160,7 +164,7 @@ const fn tcp(port: Option<u16>) -> Service {
     Service { transport: Transport::Tcp, port, protocol: None }
 }
 
-fn sweep(report: &Report<IpAddr>, name: &'static str, reason: &'static str) -> Signal {
+fn sweep(report: &Report<IpAddr>, name: RuleName, reason: &'static str) -> Signal {
     let mut signal = Signal { has_news: true, ..report.probe.signal(name, reason) };
     let sample = report.targets.keys().step_by((report.targets.len() / SAMPLE).max(1)).take(SAMPLE);
     signal.show("signal.targets", sample.copied().map(ip_text).collect());
@@ -179,7 +183,7 @@ fn port_scan(Report { probe, targets, .. }: &Report<u16>) -> Signal {
         peer: Some(Peer { mac: None, ip: Some(probe.target), port: None }),
         service: Some(tcp(None)),
         has_news: true,
-        ..probe.signal("port-scan", "one station tries many ports of one host")
+        ..probe.signal(RuleName::PortScan, "one station tries many ports of one host")
     };
     let [tried, open] = ranges(targets, u128::from);
     signal.show("signal.ports", tried);

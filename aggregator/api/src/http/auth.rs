@@ -11,6 +11,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use sha2::{Digest, Sha256};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::TOKEN_HINT;
 use wardmesh_domain::state::detection::findings::Severity;
@@ -217,7 +218,7 @@ impl Api {
             let title = format!("The admin token was used from {}", caller.address());
             self.report_access(
                 &caller.tenant,
-                "admin-token-used",
+                RuleName::AdminTokenUsed,
                 "admin token",
                 Severity::High,
                 title,

@@ -75,7 +75,7 @@ choices! {
     LifecycleLabels = Lifecycles::words().split_off(1);
     RemoteTools = wardmesh_common::remote_tools::REMOTE_TOOLS;
     Roles = Role::ALL.iter().map(|one| one.as_str());
-    Rules = RULES.iter().flat_map(|rule| rule.names()).copied();
+    Rules = RULES.iter().flat_map(|rule| rule.names()).map(|rule| rule.as_str());
     SensorStates = STATES;
     SessionStatuses = wardmesh_detection::remote_access::Verdict::WORDS;
     Severities = Severity::ALL.map(Severity::as_str);

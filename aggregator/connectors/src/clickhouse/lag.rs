@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use wardmesh_common::id::TenantId;
+use wardmesh_common::rule::RuleName;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
 use wardmesh_domain::state::detection::findings::{Severity, Status};
@@ -38,7 +39,7 @@ pub fn share(files: &[ArchiveFile], index: u64, limit: u64) -> f64 {
 impl Lag {
     /// The change to the default tenant's finding that is due now.
     pub fn review(&self, state: &State) -> Option<Alerts> {
-        let key = AlertKey::new("history-lagging", None, "ClickHouse");
+        let key = AlertKey::new(RuleName::HistoryLagging, None, "ClickHouse");
         let status = state.finding_of(&TenantId::default_tenant(), &key).map(|one| one.status);
         if self.failure.is_none() && self.age < FAILING_AFTER && self.share < SHARE_MAX / 2.0 {
             return status?.is_pending().then(|| Alerts { raise: Vec::new(), clear: vec![key] });
@@ -57,7 +58,7 @@ impl Lag {
 
 /// The change to the finding about failing upkeep, such as expired days that cannot be dropped.
 pub fn review_upkeep(state: &State, error: Option<String>) -> Option<Alerts> {
-    let key = AlertKey::new("history-lagging", None, "ClickHouse upkeep");
+    let key = AlertKey::new(RuleName::HistoryLagging, None, "ClickHouse upkeep");
     let status = state.finding_of(&TenantId::default_tenant(), &key).map(|one| one.status);
     let Some(error) = error else {
         return status?.is_pending().then(|| Alerts { raise: Vec::new(), clear: vec![key] });

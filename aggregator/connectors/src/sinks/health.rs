@@ -1,8 +1,9 @@
 //! Findings about other systems: failing sinks, connectors and backups, and entries that will be evicted before they are delivered.
 
-use super::Environment;
 use std::collections::BTreeSet;
+
 use wardmesh_common::id::TenantId;
+use wardmesh_common::rule::RuleName;
 use wardmesh_domain::documents::{BackupSchedule, LatestBackup, find};
 use wardmesh_domain::state::audit::AUDIT_ENTRIES_MAX;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
@@ -11,6 +12,8 @@ use wardmesh_domain::state::detection::findings::{Severity, Status};
 use wardmesh_domain::state::detection::sinks::Sink;
 use wardmesh_domain::state::resources::connectors::Connector;
 use wardmesh_domain::state::{State, Stored};
+
+use super::Environment;
 
 /// Longer than the restart of a receiver.
 const FAILING_AFTER: std::time::Duration = std::time::Duration::from_secs(30);
@@ -24,7 +27,7 @@ const FILES_OF: &str = "Deliveries from node ";
 
 /// The key of a failing connector's finding.
 pub fn connector_key(name: &str) -> AlertKey {
-    AlertKey::new("connector-failing", None, name)
+    AlertKey::new(RuleName::ConnectorFailing, None, name)
 }
 
 /// The findings of a tenant that must be raised or resolved now.
@@ -67,7 +70,7 @@ pub fn review(state: &State, tenant: &TenantId) -> Alerts {
         )
     };
     set(
-        AlertKey::new("audit-undelivered", None, "audit log"),
+        AlertKey::new(RuleName::AuditUndelivered, None, "audit log"),
         Severity::Medium,
         is_at_risk.then(title),
     );
@@ -78,7 +81,7 @@ pub fn review(state: &State, tenant: &TenantId) -> Alerts {
 /// Raises each failed or overdue backup once, so that a schedule that was turned off can be resolved.
 fn review_backups(state: &State, tenant: &TenantId, alerts: &mut Alerts) {
     let Ok(Some(stored)) = find::<BackupSchedule>(state, tenant, LatestBackup::KEY) else { return };
-    let (key, latest) = (AlertKey::new("backup-failing", None, "backups"), stored.value);
+    let (key, latest) = (AlertKey::new(RuleName::BackupFailing, None, "backups"), stored.value);
     let known = state.finding_of(tenant, &key);
     let (since, title) = match &latest.error {
         Some(cause) => (latest.at, format!("The scheduled backup failed: {cause:.300}")),
@@ -105,7 +108,8 @@ pub fn review_files(
     environment: &Environment,
     faults: &[String],
 ) -> Alerts {
-    let key = AlertKey::new("sink-failing", None, &format!("{FILES_OF}{}", environment.node));
+    let key =
+        AlertKey::new(RuleName::SinkFailing, None, &format!("{FILES_OF}{}", environment.node));
     let (known, mut alerts) = (state.finding_of(tenant, &key), Alerts::default());
     match faults.first() {
         Some(_) if known.is_none_or(|one| one.status == Status::Resolved) => {

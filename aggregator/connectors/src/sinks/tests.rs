@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+use wardmesh_common::rule::RuleName;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::detection::sinks::{
@@ -44,7 +45,7 @@ fn wait(fleet: &mut Fleet, seconds: u64) {
 }
 
 fn key(title: &str) -> AlertKey {
-    AlertKey::new("policy-violated", Some(site("north")), title)
+    AlertKey::new(RuleName::PolicyViolated, Some(site("north")), title)
 }
 
 fn raise(fleet: &mut Fleet, title: &str, severity: Severity) {

@@ -1,19 +1,17 @@
 //! Checks of the systems that a cluster works with: sinks, connectors, backups and ClickHouse.
 
-use wardmesh_common::doctor::{Finding, Say};
-
-use super::Read;
-use super::{checked, list};
 use serde_json::Value;
+use wardmesh_common::doctor::{Finding, Say};
+use wardmesh_common::rule::RuleName;
 
-use super::at;
+use super::{Read, at, checked, list};
 
 /// The checks that read findings, each with its rule.
 const RULES: [(&str, &str); 4] = [
-    ("history", "history-lagging"),
-    ("history", "history-incomplete"),
-    ("backup", "backup-failing"),
-    ("secrets", "sink-failing"),
+    ("history", RuleName::HistoryLagging.as_str()),
+    ("history", RuleName::HistoryIncomplete.as_str()),
+    ("backup", RuleName::BackupFailing.as_str()),
+    ("secrets", RuleName::SinkFailing.as_str()),
 ];
 
 pub(super) fn check(read: Read<'_>, say: Say<'_>) {

@@ -1,5 +1,7 @@
 //! The API answers behind a report. Devices and findings are read as counts and short rankings, never in full.
 
+use wardmesh_common::rule::RuleName;
+
 use super::ReportScope;
 use crate::figures::Figures;
 use crate::pages::brief_findings;
@@ -8,8 +10,8 @@ use crate::prelude::*;
 /// Rows of a ranking.
 pub(super) const TOP: usize = 10;
 const UNRESOLVED: [&str; 3] = ["open", "ack", "in_progress"];
-const UNENCRYPTED: [&str; 3] =
-    ["cleartext-credentials", "clinical-data-in-clear", "legacy-protocol"];
+const UNENCRYPTED: [RuleName; 3] =
+    [RuleName::CleartextCredentials, RuleName::ClinicalDataInClear, RuleName::LegacyProtocol];
 
 /// The states of an exposure that still need a decision.
 pub(super) const EXPOSED: [&str; 3] = ["affected", "likely", "unknown"];
@@ -91,7 +93,9 @@ impl Evidence {
         };
         let in_status =
             |statuses| any_of(here("/findings/counts").with("nested", true), "status", statuses);
-        let of_rules = |rules| any_of(in_status(&UNRESOLVED), "rule", rules);
+        let of_rules = |rules: &[RuleName]| {
+            rules.iter().fold(in_status(&UNRESOLVED), |link, rule| link.and("rule", rule))
+        };
         let unresolved = any_of(brief_findings().with("site", &self.site), "status", &UNRESOLVED);
         let mut sources = vec![
             (&mut self.sites, Link::api("/sites"), ALL),
@@ -111,7 +115,7 @@ impl Evidence {
             (&mut self.counts.suppressed, in_status(&["suppressed"]), None),
             (&mut self.counts.resolved, in_status(&["resolved"]), None),
             (&mut self.counts.unencrypted, of_rules(&UNENCRYPTED), None),
-            (&mut self.counts.remote_access, of_rules(&["unapproved-remote-access"]), None),
+            (&mut self.counts.remote_access, of_rules(&[RuleName::UnapprovedRemoteAccess]), None),
             (
                 &mut self.findings,
                 unresolved.with("nested", true).with("sort", "severity"),

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::net::Transport;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
@@ -142,7 +143,7 @@ impl Fleet {
 
 /// The finding that holds the proposal.
 fn key(site: &SiteId) -> AlertKey {
-    AlertKey::new("risky-habits", Some(site.clone()), "administration")
+    AlertKey::new(RuleName::RiskyHabits, Some(site.clone()), "administration")
 }
 
 /// A device's latest address, unless that has a role which covers it already.

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::net::IpAddr;
 
 use wardmesh_common::id::{DeviceId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::catalogue;
 use wardmesh_domain::state::State;
@@ -120,12 +121,13 @@ impl<'a> Case<'a> {
     /// Whether an exception covers an act: the host's role, or a decision about the target for this host or for all.
     pub(super) fn is_excused(
         &self,
-        (rule, roles): (&str, &[HostRole]),
+        (rule, roles): (RuleName, &[HostRole]),
         target: &str,
         (severity, at): (Severity, Timestamp),
     ) -> bool {
         let place = (self.tenant, &self.history.site);
-        let expected = |source| self.state.expectation(place, (rule, severity), source, target);
+        let expected =
+            |source| self.state.expectation(place, (rule.as_str(), severity), source, target);
         let id = self.role_of(self.ip, roles).or_else(|| expected(Some(self.source())));
         self.excuses.note(id.or_else(|| expected(None)), at)
     }

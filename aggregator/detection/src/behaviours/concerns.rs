@@ -1,5 +1,6 @@
 //! One row for each kind of act, and the table that turns its precedent, its target and the hosts' relation into a grade.
 
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::wording::counted;
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::detection::settings::HostRole::{self, Monitoring, Proxy, Scanner};
@@ -226,7 +227,7 @@ const UNUSED: u64 = u64::MAX;
 
 #[derive(Debug)]
 pub(super) struct Concern {
-    pub(super) rule: &'static str,
+    pub(super) rule: RuleName,
     /// The words of a step, up to its target. Empty if it has none.
     pub(super) action: &'static str,
     pub(super) can: Ability,
@@ -256,7 +257,7 @@ impl Concern {
 
 /// The row of an act on an internal host, of which the others state their differences.
 const INTERNAL: Concern = Concern {
-    rule: "",
+    rule: RuleName::FirstAccess,
     action: "",
     can: Prepare,
     ordinary: Unusual,
@@ -327,7 +328,7 @@ const CONNECTIONS: Unit =
     Unit { names: ["connections", ""], words: |[count, _]| format!("{count} connections") };
 
 pub(super) const FIRST_ACCESS: Concern = Concern {
-    rule: "first-access",
+    rule: RuleName::FirstAccess,
     action: "used an unfamiliar service on",
     can: Connect,
     ordinary: Weak,
@@ -344,7 +345,7 @@ pub(super) const FIRST_ACCESS: Concern = Concern {
 pub(super) const WORM_ACCESS: Concern =
     Concern { can: Prepare, ordinary: Decisive, protected: Decisive, ..FIRST_ACCESS };
 pub(super) const NEW_SERVICE: Concern = Concern {
-    rule: "new-service",
+    rule: RuleName::NewService,
     ordinary: Unusual,
     common_with: CommonWith::Peers(1),
     rollout: Rollout::Model,
@@ -352,7 +353,7 @@ pub(super) const NEW_SERVICE: Concern = Concern {
     ..FIRST_ACCESS
 };
 pub(super) const NEW_PEER: Concern = Concern {
-    rule: "new-outside-peer",
+    rule: RuleName::NewOutsidePeer,
     can: Connect,
     protected: Unusual,
     common_with: CommonWith::Peers(1),
@@ -364,11 +365,11 @@ pub(super) const NEW_PEER: Concern = Concern {
 pub(super) const FAMILIAR_PEER: Concern = Concern { ordinary: Weak, protected: Weak, ..NEW_PEER };
 
 pub(super) const INBOUND: Concern =
-    Concern { rule: "inbound-access", action: "connected from the internet to", ..INTERNAL };
+    Concern { rule: RuleName::InboundAccess, action: "connected from the internet to", ..INTERNAL };
 pub(super) const INBOUND_SESSION: Concern = Concern { can: RunCode, protected: Serious, ..INBOUND };
 
 pub(super) const REMOTE_SESSION: Concern = Concern {
-    rule: "remote-administration",
+    rule: RuleName::RemoteAdministration,
     action: "opened a remote session on",
     can: RunCode,
     ordinary: Weak,
@@ -388,17 +389,21 @@ pub(super) const SINGLE_SHARE: Concern = Concern { protected: Serious, ..ADMIN_S
 
 /// `sweeps` lowers a scan that has a harmless twin, as `apply` does a sensor's signal.
 pub(super) const HOST_SCAN: Concern = Concern {
-    rule: "host-scan",
+    rule: RuleName::HostScan,
     first_day: FirstDay::Anyone,
     relations: &[Listed],
     roles: &[Scanner, Monitoring],
     ..DECISIVE
 };
-pub(super) const PORT_SCAN: Concern =
-    Concern { rule: "port-scan", action: "scanned the ports of", roles: &[Scanner], ..HOST_SCAN };
+pub(super) const PORT_SCAN: Concern = Concern {
+    rule: RuleName::PortScan,
+    action: "scanned the ports of",
+    roles: &[Scanner],
+    ..HOST_SCAN
+};
 
 pub(super) const SPRAYING: Concern = Concern {
-    rule: "password-attack",
+    rule: RuleName::PasswordAttack,
     action: "tried passwords on",
     amount: above([1, UNUSED], LOGONS),
     first_day: FirstDay::Anyone,
@@ -418,20 +423,20 @@ pub(super) const SESSION_GUESSES: Concern = Concern {
     ..SPRAYING
 };
 pub(super) const POISONING: Concern = Concern {
-    rule: "name-spoofing",
+    rule: RuleName::NameSpoofing,
     common_with: CommonWith::Site(1),
     first_day: FirstDay::Anyone,
     ..DECISIVE
 };
 pub(super) const REPLICATION: Concern = Concern {
-    rule: "directory-replication",
+    rule: RuleName::DirectoryReplication,
     action: "replicated the directory of",
     can: TakeData,
     ..DECISIVE
 };
 pub(super) const WEAK_TICKETS_MIN: u64 = 5;
 pub(super) const TICKETS: Concern = Concern {
-    rule: "ticket-harvesting",
+    rule: RuleName::TicketHarvesting,
     action: "collected many service tickets from",
     amount: above([20, WEAK_TICKETS_MIN], SERVICES),
     roles: &[Scanner],
@@ -443,7 +448,7 @@ pub(super) const JOB_TICKETS: Concern = Concern { relations: &[Listed], ..TICKET
 pub(super) const WEAK_TICKETS: Concern =
     Concern { ordinary: Decisive, protected: Decisive, ..TICKETS };
 pub(super) const LISTING: Concern = Concern {
-    rule: "directory-listing",
+    rule: RuleName::DirectoryListing,
     action: "listed much of the directory of",
     amount: above([500, 500], ENTRIES),
     ..TICKETS
@@ -452,7 +457,7 @@ pub(super) const LISTING_BYTES: Concern =
     Concern { amount: above([UNUSED, 2 * MB], BYTES), ..LISTING };
 
 pub(super) const TRANSFER: Concern = Concern {
-    rule: "unusual-transfer",
+    rule: RuleName::UnusualTransfer,
     action: "moved much data with",
     can: TakeData,
     ordinary: Weak,
@@ -468,7 +473,7 @@ pub(super) const DELIVERY: Concern =
 /// Updates come from a listed server, or over plain HTTP from a server that holds no records.
 pub(super) const DOWNLOAD: Concern = Concern { protected: Weak, ..TRANSFER };
 pub(super) const FLOOD: Concern = Concern {
-    rule: "connection-flood",
+    rule: RuleName::ConnectionFlood,
     action: "opened far more connections than usual to",
     can: Disrupt,
     amount: above([300, UNUSED], CONNECTIONS),
@@ -480,7 +485,7 @@ pub(super) const FLOOD: Concern = Concern {
 
 pub(super) const FILE_CHANGES_MIN: [u64; 2] = [500, 200];
 pub(super) const FILE_CHANGES: Concern = Concern {
-    rule: "mass-file-change",
+    rule: RuleName::MassFileChange,
     action: "changed many files on",
     can: ChangeFiles,
     ordinary: Weak,
@@ -512,7 +517,7 @@ pub(super) const CONVERTING: Concern = Concern {
     ..REWRITING
 };
 pub(super) const FIRST_WRITE: Concern = Concern {
-    rule: "first-write",
+    rule: RuleName::FirstWrite,
     action: "changed files on a share of",
     protected: Unusual,
     amount: None,
@@ -539,7 +544,7 @@ pub(super) const SCRIPT_WRITE: Concern = Concern {
 };
 
 pub(super) const HARVESTING: Concern = Concern {
-    rule: "dicom-harvesting",
+    rule: RuleName::DicomHarvesting,
     action: "harvested studies from",
     can: TakeData,
     amount: above([300, 30], STUDIES),
@@ -551,7 +556,7 @@ pub(super) const HARVESTING_KNOWN: Concern =
 pub(super) const HARVESTING_REGULAR: Concern =
     Concern { amount: above([2_000, 200], STUDIES), ..HARVESTING_KNOWN };
 pub(super) const FHIR_HARVESTING: Concern = Concern {
-    rule: "fhir-harvesting",
+    rule: RuleName::FhirHarvesting,
     action: "harvested health records from",
     amount: above([300, 10_000], RESPONSES),
     ..HARVESTING
@@ -560,7 +565,7 @@ pub(super) const FHIR_HARVESTING: Concern = Concern {
 pub(super) const FHIR_HARVESTING_KNOWN: Concern =
     Concern { ordinary: Unusual, protected: Unusual, relations: &[OwnServer], ..FHIR_HARVESTING };
 pub(super) const FORGED_HL7: Concern = Concern {
-    rule: "hl7-impersonation",
+    rule: RuleName::Hl7Impersonation,
     action: "forged HL7 messages to",
     can: ChangeFiles,
     ..DECISIVE
@@ -568,7 +573,7 @@ pub(super) const FORGED_HL7: Concern = Concern {
 pub(super) const STANDBY_HL7: Concern = Concern { ordinary: Weak, protected: Weak, ..FORGED_HL7 };
 
 pub(super) const BEACON: Concern = Concern {
-    rule: "beacon",
+    rule: RuleName::Beacon,
     action: "repeatedly contacted",
     newcomer: Newcomer::Device,
     ..OUTBOUND
@@ -578,7 +583,7 @@ pub(super) const MEETING: Concern = Concern { ordinary: Weak, protected: Weak, .
 /// Devices call their makers, and one without a history cannot be told from one that always has.
 pub(super) const MAKER_CALL: Concern = Concern { protected: Unusual, ..BEACON };
 pub(super) const TUNNEL: Concern = Concern {
-    rule: "dns-tunnel",
+    rule: RuleName::DnsTunnel,
     action: "tunnelled through DNS to",
     can: TakeData,
     ordinary: Decisive,
@@ -586,7 +591,7 @@ pub(super) const TUNNEL: Concern = Concern {
     ..OUTBOUND
 };
 pub(super) const TOOL: Concern = Concern {
-    rule: "remote-control-tool",
+    rule: RuleName::RemoteControlTool,
     action: "opened remote control to",
     can: RunCode,
     common_with: CommonWith::Peers(1),
@@ -594,7 +599,7 @@ pub(super) const TOOL: Concern = Concern {
 };
 pub(super) const UPLOAD_BYTES_MIN: u64 = 20 * MB;
 pub(super) const UPLOAD: Concern = Concern {
-    rule: "unusual-upload",
+    rule: RuleName::UnusualUpload,
     action: "uploaded data to",
     can: TakeData,
     amount: above([UPLOAD_BYTES_MIN, UNUSED], BYTES),
@@ -610,7 +615,7 @@ pub(super) const COMPUTER_UPLOAD: Concern =
 
 /// The rules on a device's volume have their own learning period, so they are evaluated from the first day.
 pub(super) const VOLUME: Concern = Concern {
-    rule: "unusual-outbound-volume",
+    rule: RuleName::UnusualOutboundVolume,
     action: "sent far more than usual to",
     can: TakeData,
     // About a CT study.
@@ -627,7 +632,7 @@ pub(super) const INTERNET_VOLUME: Concern = Concern {
     ..VOLUME
 };
 pub(super) const BULK_DICOM: Concern =
-    Concern { rule: "bulk-dicom-transfer", action: "sent many images to", ..VOLUME };
+    Concern { rule: RuleName::BulkDicomTransfer, action: "sent many images to", ..VOLUME };
 /// Studies are patient data, whoever sends them.
 pub(super) const INTERNET_DICOM: Concern =
     Concern { ordinary: Serious, protected: Serious, stake: Stake::ProtectedActor, ..BULK_DICOM };

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use wardmesh_common::net::Transport;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::correlate::catalogue::{self, Definition};
 use wardmesh_domain::state::detection::learning::is_before_behaviours;
@@ -36,82 +37,85 @@ enum Need {
 use Need::{Agent, Baseline, ClearSmb, Internet, Packets, Protocol, Release, Replies};
 
 /// Each behaviour with its rule.
-const BEHAVIOURS: [(&str, &str, &[Need]); 27] = [
-    ("Scans and sweeps", "host-scan", &[]),
-    ("RDP, VNC, SSH and WinRM", "remote-administration", &[Baseline]),
+const BEHAVIOURS: [(&str, RuleName, &[Need]); 26] = [
+    ("Scans and sweeps", RuleName::HostScan, &[]),
+    ("RDP, VNC, SSH and WinRM", RuleName::RemoteAdministration, &[Baseline]),
     (
         "Admin shares and service control",
-        "remote-administration",
+        RuleName::RemoteAdministration,
         &[Packets, Protocol(&["smb", "dcerpc"], "SMB or RPC"), ClearSmb, Baseline],
     ),
     (
         "Kerberos and SMB password attacks",
-        "password-attack",
+        RuleName::PasswordAttack,
         &[Packets, Replies, Protocol(&["kerberos", "smb"], "Kerberos or SMB")],
     ),
     (
         "Name poisoning",
-        "name-spoofing",
+        RuleName::NameSpoofing,
         &[Packets, Protocol(&["llmnr", "nbns"], "LLMNR or NetBIOS"), Baseline],
     ),
     (
         "Another system behind a MAC address",
-        "device-impersonation",
+        RuleName::DeviceImpersonation,
         &[Packets, Protocol(&["dhcp"], "DHCP"), Baseline],
     ),
-    ("Beacons", "beacon", &[Internet, Baseline]),
-    ("DNS tunnels", "dns-tunnel", &[Protocol(&["dns"], "DNS"), Baseline]),
+    ("Beacons", RuleName::Beacon, &[Internet, Baseline]),
+    ("DNS tunnels", RuleName::DnsTunnel, &[Protocol(&["dns"], "DNS"), Baseline]),
     (
         "Hosted remote control tools",
-        "remote-control-tool",
+        RuleName::RemoteControlTool,
         &[Internet, Protocol(&["tls", "http", "quic"], "TLS or HTTP"), Baseline],
     ),
-    ("Uploads", "unusual-upload", &[Internet, Baseline]),
+    ("Uploads", RuleName::UnusualUpload, &[Internet, Baseline]),
     (
         "DICOM harvesting",
-        "dicom-harvesting",
+        RuleName::DicomHarvesting,
         &[Packets, Replies, Protocol(&["dicom"], "unencrypted DICOM"), Baseline],
     ),
     (
         "HL7 senders under a known name",
-        "hl7-impersonation",
+        RuleName::Hl7Impersonation,
         &[Packets, Protocol(&["hl7"], "unencrypted HL7"), Baseline],
     ),
-    ("Clinical data in clear", "clinical-data-in-clear", &[Packets, Internet]),
-    ("Devices that fall silent", "devices-silent", &[Baseline]),
-    ("Incidents", "incident", &[]),
-    ("First use of a service", "first-access", &[Baseline]),
-    ("New services for the internet", "inbound-access", &[Internet, Baseline]),
-    ("Many ports of one host", "port-scan", &[]),
-    ("Large internal transfers", "unusual-transfer", &[Baseline]),
+    ("Clinical data in clear", RuleName::ClinicalDataInClear, &[Packets, Internet]),
+    ("Devices that fall silent", RuleName::DevicesSilent, &[Baseline]),
+    ("Incidents", RuleName::Incident, &[]),
+    ("First use of a service", RuleName::FirstAccess, &[Baseline]),
+    ("New services for the internet", RuleName::InboundAccess, &[Internet, Baseline]),
+    ("Many ports of one host", RuleName::PortScan, &[]),
+    ("Large internal transfers", RuleName::UnusualTransfer, &[Baseline]),
     (
         "Files that are rewritten or deleted",
-        "mass-file-change",
+        RuleName::MassFileChange,
         &[Packets, Release(4), Protocol(&["smb"], "SMB"), ClearSmb],
     ),
     (
         "Directory replication",
-        "directory-replication",
+        RuleName::DirectoryReplication,
         &[Packets, Release(4), Protocol(&["dcerpc"], "RPC"), Baseline],
     ),
-    ("Floods of connections", "connection-flood", &[Baseline]),
-    ("Directory listing", "directory-listing", &[Replies, Protocol(&["ldap"], "LDAP"), Baseline]),
+    ("Floods of connections", RuleName::ConnectionFlood, &[Baseline]),
+    (
+        "Directory listing",
+        RuleName::DirectoryListing,
+        &[Replies, Protocol(&["ldap"], "LDAP"), Baseline],
+    ),
     (
         "Service tickets in bulk",
-        "ticket-harvesting",
+        RuleName::TicketHarvesting,
         &[Packets, Release(4), Replies, Protocol(&["kerberos"], "Kerberos"), Baseline],
     ),
     (
         "First writes to a share",
-        "first-write",
+        RuleName::FirstWrite,
         &[Packets, Release(5), Protocol(&["smb"], "SMB"), ClearSmb, Baseline],
     ),
     (
         "FHIR harvesting",
-        "fhir-harvesting",
+        RuleName::FhirHarvesting,
         &[Packets, Release(5), Replies, Protocol(&["http"], "unencrypted HTTP"), Baseline],
     ),
-    (ON_HOST, "", &[Agent]),
 ];
 
 const ON_HOST: &str = "What runs on a host";
@@ -178,7 +182,10 @@ fn is_out(sensor: &Sensor) -> bool {
 
 impl Sight<'_> {
     pub fn coverage(&self) -> impl Iterator<Item = Covered> {
-        BEHAVIOURS.into_iter().map(|(behaviour, rule, needs)| {
+        let rows = BEHAVIOURS
+            .into_iter()
+            .map(|(behaviour, rule, needs)| (behaviour, rule.as_str(), needs));
+        rows.chain([(ON_HOST, "", &[Agent][..])]).map(|(behaviour, rule, needs)| {
             let (state, reason) = match (
                 self.blindness().or_else(|| needs.iter().find_map(|need| self.lack(*need))),
                 self.learning_until,

@@ -89,7 +89,7 @@ fn subjects(state: &State, finding: &Finding) -> Vec<Subject> {
     let reached = state.members_of(finding, Role::Reached).into_keys();
     let peer = traffic(state, finding).peer.and_then(|peer| peer.device);
     let devices = reached.chain(peer.map(|id| state.whole_of(id))).map(Subject::device);
-    let is_of_sender = [VOLUME.rule, BULK_DICOM.rule].contains(&finding.rule.as_str());
+    let is_of_sender = finding.rule == VOLUME.rule || finding.rule == BULK_DICOM.rule;
     match finding.detail.get(TARGET).filter(|_| !is_of_sender) {
         Some(all) => {
             let named = all.split(TARGET_SEPARATOR).map(|text| Subject::named(state, text));
@@ -121,7 +121,7 @@ impl Disputes {
     }
 
     fn add(&mut self, state: &State, finding: &Finding) {
-        if [NEW_SERVICE.rule, NEW_PEER.rule].contains(&finding.rule.as_str()) {
+        if finding.rule == NEW_SERVICE.rule || finding.rule == NEW_PEER.rule {
             return self.add_novelties(state, finding);
         }
         if catalogue::find(&finding.rule).and_then(|rule| rule.tactic()).is_none() {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
@@ -88,7 +89,7 @@ impl Habits {
             let title = format!(
                 "Learning has ended at {site}: review the risky habits of {least}{hosts}, which now count as normal"
             );
-            let key = AlertKey::new("risky-habits", Some(site), "");
+            let key = AlertKey::new(RuleName::RiskyHabits, Some(site), "");
             let alert = Alert::new(key, Severity::Low, title, at);
             alerts.extend(lines.into_iter().map(|(id, line)| alert.clone().about(id, some(line))));
         }

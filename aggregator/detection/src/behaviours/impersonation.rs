@@ -1,5 +1,6 @@
 //! A known MAC address with another system behind it.
 
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::alerts::Alert;
 use wardmesh_domain::state::detection::expectations::TARGET;
@@ -14,8 +15,6 @@ use super::acts::{Object, Topic};
 use super::baseline::{Among, Key};
 use super::case::Case;
 use super::statements::Report;
-
-const RULE: &str = "device-impersonation";
 
 const TRAITS: [&str; 2] = ["tcp.syn", "dhcp.parameter_list"];
 
@@ -106,13 +105,14 @@ impl Case<'_> {
         };
         let (mac, at) = (mac.to_string(), used.latest.counts.last);
         let mut alert = self.alert(
-            self.key(RULE, Some(&mac)),
+            self.key(RuleName::DeviceImpersonation, Some(&mac)),
             (Severity::High, at),
             &report,
             format!("It showed {}", side(0)),
         );
         alert.set_detail(TARGET, &mac);
         alert.set_detail("began", used.recent.first.to_string());
-        (!self.is_excused((RULE, &[]), &mac, (Severity::High, at))).then_some(alert)
+        (!self.is_excused((RuleName::DeviceImpersonation, &[]), &mac, (Severity::High, at)))
+            .then_some(alert)
     }
 }

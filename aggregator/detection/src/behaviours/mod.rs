@@ -482,9 +482,13 @@ impl Fleet {
     }
 }
 
+fn is_scan(alert: &Alert) -> bool {
+    catalogue::find(&alert.key.rule).is_some_and(|rule| rule.is_scan())
+}
+
 /// Whether an alert is dated by an amount. A scan and a beacon state numbers too, but begin with their first call.
 fn has_amount(alert: &Alert) -> bool {
-    !alert.key.rule.ends_with("-scan")
+    !is_scan(alert)
         && alert.key.rule != concerns::BEACON.rule
         && alert.detail.keys().any(|name| name.starts_with(AMOUNT))
 }
@@ -516,5 +520,5 @@ fn is_news(state: &State, tenant: &TenantId, alert: &Alert) -> bool {
         || may_rise && alert.severity > known.severity && alert.at.plus(HOUR) > known.last_seen
         || !is_truncated && alert.facts.ports.iter().any(|port| !ports.contains(port))
         || alert.devices.iter().any(|id| !affected.contains(id))
-        || !alert.key.rule.ends_with("-scan") && alert.targets.iter().any(is_unreached)
+        || !is_scan(alert) && alert.targets.iter().any(is_unreached)
 }

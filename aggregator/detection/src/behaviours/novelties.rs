@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use wardmesh_common::id::DeviceId;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey};
@@ -98,8 +99,12 @@ impl Case<'_> {
         let rule = verdict.deed.concern.rule;
         let peer = receiver(&used.latest).to_string();
         let place = (self.tenant, &self.history.site);
-        let answer =
-            self.state.expectation(place, (rule, verdict.severity), Some(self.source()), &peer);
+        let answer = self.state.expectation(
+            place,
+            (rule.as_str(), verdict.severity),
+            Some(self.source()),
+            &peer,
+        );
         if is_reported || is_tried || answer.is_some() {
             return None;
         }
@@ -120,7 +125,7 @@ impl Case<'_> {
     /// The alert about a device that has answered this host on a service that it had never offered.
     fn newly_served(&self, statement: &Statement) -> Option<Alert> {
         let Alert { key, facts, detail, .. } = &statement.alert;
-        let is_access = [FIRST_ACCESS.rule, REMOTE_SESSION.rule].contains(&key.rule.as_str());
+        let is_access = key.rule == FIRST_ACCESS.rule || key.rule == REMOTE_SESSION.rule;
         let server =
             self.other(facts.peer?.device.filter(|_| is_access && statement.is_alarm())?)?;
         let new = server.services.iter().find(|one| {
@@ -137,7 +142,7 @@ impl Case<'_> {
     }
 
     /// A low alert without a title, which `apply` words from the number of devices.
-    fn site_alert(&self, rule: &str, device: DeviceId, at: Timestamp, what: String) -> Alert {
+    fn site_alert(&self, rule: RuleName, device: DeviceId, at: Timestamp, what: String) -> Alert {
         let site = &self.history.site;
         let key = AlertKey::new(rule, Some(site.clone()), "");
         let mut alert = Alert::new(key, Severity::Low, String::new(), at).about(device, what);

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Endpoint};
@@ -19,8 +20,6 @@ use super::baseline::Baseline;
 use super::hosts::{Host, model_or_class};
 use super::statements::span;
 use super::{Sources, WINDOW, sweeps};
-
-const RULE: &str = "devices-silent";
 
 const DEVICES_MIN: usize = 5;
 
@@ -297,7 +296,12 @@ fn alert(
         }
     };
     stops.retain(|stop| {
-        let answer = state.expectation((tenant, site), (RULE, Severity::High), None, &name(stop));
+        let answer = state.expectation(
+            (tenant, site),
+            (RuleName::DevicesSilent.as_str(), Severity::High),
+            None,
+            &name(stop),
+        );
         !sources.excuses.note(answer, stop.devices[0].0)
     });
     let largest =
@@ -312,8 +316,12 @@ fn alert(
         devices.len(),
         Vec::from_iter(BTreeSet::from_iter(of_all)).join(", ")
     );
-    let mut alert =
-        Alert::new(AlertKey::new(RULE, Some(site.clone()), ""), Severity::High, title, at);
+    let mut alert = Alert::new(
+        AlertKey::new(RuleName::DevicesSilent, Some(site.clone()), ""),
+        Severity::High,
+        title,
+        at,
+    );
     let evidence = format!(
         "{} of the {} devices of {} have delivered no report for {}, while other traffic goes on. Either they have stopped, or their server does not answer",
         largest.devices.len(),

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::time::Duration;
 
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Endpoint};
 use wardmesh_domain::state::detection::expectations::{SHARED, TARGET, TARGET_SEPARATOR};
@@ -111,7 +112,7 @@ pub(super) fn endpoint(end: End) -> Option<Endpoint> {
 
 impl Case<'_> {
     /// The key of the host's one finding of a rule, or of its finding about a subject.
-    pub(super) fn key(&self, rule: &str, subject: Option<&str>) -> AlertKey {
+    pub(super) fn key(&self, rule: RuleName, subject: Option<&str>) -> AlertKey {
         let key = subject.map_or_else(
             || self.host.id.to_string(),
             |subject| format!("{} to {subject}", self.host.id),

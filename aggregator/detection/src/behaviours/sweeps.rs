@@ -6,6 +6,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use wardmesh_common::net::Transport;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::counted;
+use wardmesh_domain::correlate::catalogue::CATALOGUE;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::alerts::Alert;
 use wardmesh_domain::state::detection::expectations::TARGET;
@@ -42,9 +43,6 @@ const PORTS_MIN: usize = 40;
 
 /// Media streams go unanswered to UDP ports from here on.
 const MEDIA_PORTS: u16 = 16_384;
-
-/// The rules whose findings account for all that their source has tried.
-const SCAN_RULES: [&str; 3] = ["host-scan", "port-scan", "dicom-title-sweep"];
 
 /// A host with this many usual peers on a service is polling it.
 const POLLED_MIN: usize = 10;
@@ -165,9 +163,9 @@ fn count(attempts: &[Attempt<'_>], is_counted: impl Fn(&Target) -> bool) -> usiz
 impl Case<'_> {
     /// A router's attempts are those of the hosts behind it.
     pub(super) fn scans(&self) -> Scans {
-        let mut signals = SCAN_RULES
-            .iter()
-            .filter_map(|rule| self.state.finding_of(self.tenant, &self.key(rule, None)));
+        let rules = CATALOGUE.iter().filter(|rule| rule.covers_attempts());
+        let mut signals =
+            rules.filter_map(|rule| self.state.finding_of(self.tenant, &self.key(rule.name, None)));
         let has_signal =
             signals.any(|one| one.severity > Severity::Low && self.now.since(one.last_seen) <= DAY);
         let mut scans = Scans { has_signal, ..Scans::default() };

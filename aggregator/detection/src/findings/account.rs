@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 use wardmesh_common::id::DeviceId;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::wording::{counted, listed, minute};
-use wardmesh_domain::correlate::INCIDENT;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::Endpoint;
 use wardmesh_domain::state::detection::findings::{Finding, Severity};
@@ -106,7 +106,7 @@ pub(super) fn title<'a>(
     let host = |end: Endpoint| Host::at(end, end.device.and_then(device).map(|one| Host::of(&one)));
     let headline = Step::of(state, gravest, &host).headline;
     let is_silence =
-        |part: &&Cow<'_, Finding>| part.rule == "devices-silent" && part.id != gravest.id;
+        |part: &&Cow<'_, Finding>| part.rule == RuleName::DevicesSilent && part.id != gravest.id;
     match parts.iter().find(is_silence) {
         Some(_) => Some(headline + "; devices fell silent"),
         None => Some(headline),
@@ -166,8 +166,8 @@ impl Account {
         let host = |end: Endpoint| {
             Host::at(end, end.device.and_then(device).map(|one| Host::attached(state, &one)))
         };
-        let mut parts = match finding.rule.as_str() {
-            INCIDENT => state.campaign_parts(finding),
+        let mut parts = match RuleName::find(&finding.rule) {
+            Some(RuleName::Incident) => state.campaign_parts(finding),
             _ => vec![Cow::Borrowed(finding)],
         };
         parts.sort_by_key(|part| (began(part), part.id));
@@ -188,7 +188,7 @@ impl Account {
         count_rest(&mut account.at_stake, |rest| {
             format!("Devices depend on {} too.", counted(rest, "more host"))
         });
-        if finding.rule == INCIDENT {
+        if finding.rule == RuleName::Incident {
             account.advice = advice(state, &parts, &host, device);
         }
         account

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::wording::{counted, sentence};
-use wardmesh_domain::correlate::INCIDENT;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::Endpoint;
 use wardmesh_domain::state::detection::finding_devices::Role;
@@ -120,8 +120,11 @@ impl Step {
 
 /// An incident's steps in the order in which they began. Empty for any other finding.
 pub(super) fn of(state: &State, incident: &Finding, host: &dyn Fn(Endpoint) -> Host) -> Vec<Step> {
-    let mut parts =
-        if incident.rule == INCIDENT { state.campaign_parts(incident) } else { Vec::new() };
+    let mut parts = if incident.rule == RuleName::Incident {
+        state.campaign_parts(incident)
+    } else {
+        Vec::new()
+    };
     parts.sort_by_key(|part| (began(part), part.id));
     let gravest = state.gravest_step(parts.iter().map(|part| &**part)).map(|part| part.id);
     let steps = parts.iter();

@@ -79,7 +79,7 @@ impl Sighting {
 }
 
 #[derive(Debug, Default)]
-pub struct Matcher {
+pub(crate) struct Matcher {
     singles: BTreeSet<Indicator>,
     networks: BTreeSet<IpNet>,
     /// The prefix lengths in use, so that an address takes one lookup for each.
@@ -91,7 +91,7 @@ pub struct Matcher {
 
 impl Matcher {
     /// Compiles indicators in their canonical form, one a line.
-    pub fn new(list: &str) -> Self {
+    pub(crate) fn new(list: &str) -> Self {
         let mut matcher = Self::default();
         for (ioc, listing) in list.lines().filter_map(Listing::of_line) {
             matcher.has_terms |= listing.terms().any(|one| *one != one.period_only());
@@ -110,7 +110,7 @@ impl Matcher {
     }
 
     /// The gravest terms of a matching indicator that an event meets, without their period.
-    pub fn terms(&self, ioc: &Ioc, event: &Event, now: Timestamp) -> Option<Terms> {
+    pub(crate) fn terms(&self, ioc: &Ioc, event: &Event, now: Timestamp) -> Option<Terms> {
         let Some(listing) = self.limited.get(ioc) else { return Some(Terms::default()) };
         let sighting = Sighting::of(ioc, event);
         let met = listing
@@ -129,7 +129,7 @@ impl Matcher {
     }
 
     /// The listed indicators that match any observed value.
-    pub fn matches(&self, observed: &BTreeSet<Indicator>) -> BTreeSet<Ioc> {
+    pub(crate) fn matches(&self, observed: &BTreeSet<Indicator>) -> BTreeSet<Ioc> {
         let mut found = BTreeSet::new();
         for value in observed {
             found.extend(self.singles.get(value).cloned().map(Ioc::Single));

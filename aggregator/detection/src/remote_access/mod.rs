@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Endpoint, Facts};
 use wardmesh_domain::state::detection::findings::Severity;
@@ -138,7 +139,7 @@ impl Session {
             Host::from(remote).to_string()
         };
         let key = AlertKey::new(
-            "unapproved-remote-access",
+            RuleName::UnapprovedRemoteAccess,
             Some(row.site.clone()),
             &format!("{} {subject} {}", self.tool, verdict.as_str()),
         );

@@ -2,6 +2,8 @@
 //!
 //! `apply` reads these rows, so changing a released one needs an apply version.
 
+use wardmesh_common::rule::RuleName;
+
 use super::Severity::{self, High, Informational, Low, Medium};
 use Grouping::{Act, Behaviour, Site, Source, Task};
 use Tactic::{
@@ -60,7 +62,7 @@ impl Tactic {
 /// The properties of a rule.
 #[derive(Clone, Copy, Debug)]
 pub struct Definition {
-    pub(crate) name: &'static str,
+    pub name: RuleName,
     pub severity: Severity,
     grouping: Grouping,
     /// The end of a signal's title. `{ports}`, `{peer}` and `{protocol}` stand for facts.
@@ -78,6 +80,10 @@ pub struct Definition {
     pub(crate) has_weight: bool,
     /// Harmless work looks the same, so one signal is at most medium from apply version 7 on.
     pub(crate) has_twin: bool,
+    /// It reports weak but intended traffic, which a policy may learn.
+    pub is_hygiene: bool,
+    /// Its finding names the devices, but not each of their external peers.
+    pub omits_peers: bool,
     job: Option<&'static str>,
     since: u16,
 }
@@ -100,8 +106,13 @@ impl Definition {
         self.step.map(|(tactic, _)| tactic)
     }
 
-    pub(crate) fn is_scan(&self) -> bool {
+    pub fn is_scan(&self) -> bool {
         self.is_act() && self.tactic() == Some(Discovery)
+    }
+
+    /// Whether its finding accounts for every connection that its source has tried. An ARP scan makes none.
+    pub fn covers_attempts(&self) -> bool {
+        self.is_scan() && self.has_twin
     }
 
     pub(crate) fn is_task(&self) -> bool {
@@ -134,6 +145,14 @@ impl Definition {
         Self { has_twin: true, ..self }
     }
 
+    const fn hygiene(self) -> Self {
+        Self { is_hygiene: true, ..self }
+    }
+
+    const fn without_peers(self) -> Self {
+        Self { omits_peers: true, ..self }
+    }
+
     const fn outbound(self) -> Self {
         Self { is_outbound: true, ..self }
     }
@@ -153,7 +172,7 @@ impl Definition {
 
 /// A sensor's signal or a baseline deviation.
 const fn rule(
-    name: &'static str,
+    name: RuleName,
     severity: Severity,
     grouping: Grouping,
     phrase: &'static str,
@@ -170,35 +189,32 @@ const fn rule(
         asks: false,
         has_weight: false,
         has_twin: false,
+        is_hygiene: false,
+        omits_peers: false,
         job: None,
         since: 2,
     }
 }
 
-const fn behaviour(
-    name: &'static str,
-    since: u16,
-    tactic: Tactic,
-    words: &'static str,
-) -> Definition {
+const fn behaviour(name: RuleName, since: u16, tactic: Tactic, words: &'static str) -> Definition {
     Definition { since, ..rule(name, Informational, Behaviour, "").step(tactic, words) }
 }
 
-const fn task(name: &'static str, since: u16) -> Definition {
+const fn task(name: RuleName, since: u16) -> Definition {
     Definition { since, ..rule(name, Informational, Task, "") }
 }
 
-pub(crate) const CATALOGUE: &[Definition] = &[
-    rule("address-conflict", Medium, Site, "claimed an IP address that is in use"),
-    rule("arp-poisoning", High, Act, "poisoned ARP caches")
+pub const CATALOGUE: &[Definition] = &[
+    rule(RuleName::AddressConflict, Medium, Site, "claimed an IP address that is in use").hygiene(),
+    rule(RuleName::ArpPoisoning, High, Act, "poisoned ARP caches")
         .step(CredentialAccess, "intercepted traffic"),
-    rule("arp-scan", Medium, Act, "scanned its subnet with ARP")
+    rule(RuleName::ArpScan, Medium, Act, "scanned its subnet with ARP")
         .step(Discovery, "scanned the network")
         .job_of("scanner"),
-    rule("class-changed", Medium, Site, "changed class or vendor"),
-    rule("cleartext-credentials", Medium, Site, "sent credentials in cleartext"),
+    rule(RuleName::ClassChanged, Medium, Site, "changed class or vendor"),
+    rule(RuleName::CleartextCredentials, Medium, Site, "sent credentials in cleartext").hygiene(),
     rule(
-        "clinical-data-in-clear",
+        RuleName::ClinicalDataInClear,
         High,
         Source,
         "exchanged unencrypted {protocol} with {peer} on the internet",
@@ -206,101 +222,118 @@ pub(crate) const CATALOGUE: &[Definition] = &[
     .step(Exfiltration, "exchanged clinical data with the internet")
     .with_twin()
     .expectable(),
-    rule("dicom-refusals", Medium, Act, "had repeated DICOM associations rejected by {peer}")
-        .job_of("monitoring"),
-    rule("dicom-title-sweep", High, Act, "guessed DICOM AE titles on {ports} of {peer}")
+    rule(
+        RuleName::DicomRefusals,
+        Medium,
+        Act,
+        "had repeated DICOM associations rejected by {peer}",
+    )
+    .job_of("monitoring"),
+    rule(RuleName::DicomTitleSweep, High, Act, "guessed DICOM AE titles on {ports} of {peer}")
         .step(Discovery, "guessed DICOM AE titles")
         .with_twin()
         .job_of("scanner"),
-    rule("hard-coded-peer", High, Site, "contacted a known hard-coded address"),
-    rule("host-scan", High, Act, "scanned {ports} on many hosts")
+    rule(RuleName::HardCodedPeer, High, Site, "contacted a known hard-coded address")
+        .without_peers(),
+    rule(RuleName::HostScan, High, Act, "scanned {ports} on many hosts")
         .step(Discovery, "scanned the network")
         .with_twin()
         .job_of("scanner"),
-    rule("inventory-full", High, Site, "were refused or evicted: the inventory is full"),
-    rule("legacy-protocol", Low, Site, "used an insecure legacy protocol"),
-    rule("name-spoofing", High, Act, "spoofed LLMNR or NetBIOS name responses")
+    rule(RuleName::InventoryFull, High, Site, "were refused or evicted: the inventory is full"),
+    rule(RuleName::LegacyProtocol, Low, Site, "used an insecure legacy protocol").hygiene(),
+    rule(RuleName::NameSpoofing, High, Act, "spoofed LLMNR or NetBIOS name responses")
         .step(CredentialAccess, "spoofed host names"),
-    rule("new-device", Low, Site, "appeared for the first time"),
-    rule("new-model", Low, Site, "introduced a model that is new to the fleet"),
-    rule("new-outside-peer", Medium, Site, "contacted an internet host that is new to the fleet")
-        .asking(),
-    rule("new-service", Medium, Site, "used a new protocol or port").asking(),
-    rule("new-site-peer", Low, Site, "contacted an internet host that is new to the site"),
-    rule("new-tls-client", Low, Site, "used a TLS client that is new to the fleet"),
-    rule("other-dns-servers", High, Act, "advertised unexpected DNS servers")
+    rule(RuleName::NewDevice, Low, Site, "appeared for the first time"),
+    rule(RuleName::NewModel, Low, Site, "introduced a model that is new to the fleet"),
+    rule(
+        RuleName::NewOutsidePeer,
+        Medium,
+        Site,
+        "contacted an internet host that is new to the fleet",
+    )
+    .without_peers()
+    .asking(),
+    rule(RuleName::NewService, Medium, Site, "used a new protocol or port").asking(),
+    rule(RuleName::NewSitePeer, Low, Site, "contacted an internet host that is new to the site"),
+    rule(RuleName::NewTlsClient, Low, Site, "used a TLS client that is new to the fleet"),
+    rule(RuleName::OtherDnsServers, High, Act, "advertised unexpected DNS servers")
         .step(CredentialAccess, "advertised other DNS servers"),
-    rule("policy-violated", Medium, Site, "violated a network policy"),
-    rule("port-scan", High, Act, "scanned many ports of {peer}")
+    rule(RuleName::PolicyViolated, Medium, Site, "violated a network policy"),
+    rule(RuleName::PortScan, High, Act, "scanned many ports of {peer}")
         .step(Discovery, "scanned ports")
         .with_twin()
         .job_of("scanner"),
-    rule("pump-server-changed", High, Act, "changed its pump server to {peer}")
+    rule(RuleName::PumpServerChanged, High, Act, "changed its pump server to {peer}")
         .step(Impact, "changed its pump server")
         .with_twin(),
-    rule("retired-device", Medium, Site, "remained active after retirement"),
-    rule("second-dhcp-server", High, Act, "acted as an unexpected DHCP server")
+    rule(RuleName::RetiredDevice, Medium, Site, "remained active after retirement"),
+    rule(RuleName::SecondDhcpServer, High, Act, "acted as an unexpected DHCP server")
         .step(CredentialAccess, "acted as a DHCP server")
         .job_of("dhcp-server"),
-    rule("second-router", High, Act, "advertised an unexpected router")
+    rule(RuleName::SecondRouter, High, Act, "advertised an unexpected router")
         .step(CredentialAccess, "acted as a router")
         .job_of("router"),
-    rule("suricata-alert", Medium, Source, "triggered a Suricata alert")
+    rule(RuleName::SuricataAlert, Medium, Source, "triggered a Suricata alert")
         .step(Unknown, "triggered a Suricata alert")
         .job_of("scanner"),
-    behaviour("beacon", 3, CommandAndControl, "kept calling an internet host").outbound(),
-    behaviour("connection-flood", 4, Impact, "flooded a host with connections")
+    behaviour(RuleName::Beacon, 3, CommandAndControl, "kept calling an internet host").outbound(),
+    behaviour(RuleName::ConnectionFlood, 4, Impact, "flooded a host with connections")
         .without_weight()
         .job_of("monitoring"),
-    behaviour("device-impersonation", 3, DefenceEvasion, "took a device's MAC address"),
-    behaviour("devices-silent", 3, Impact, "medical devices fell silent"),
-    behaviour("dicom-harvesting", 3, Collection, "harvested studies"),
-    behaviour("directory-listing", 4, Discovery, "listed the directory"),
-    behaviour("directory-replication", 4, CredentialAccess, "replicated the directory"),
-    behaviour("dns-tunnel", 3, CommandAndControl, "tunnelled through DNS").outbound(),
-    behaviour("fhir-harvesting", 5, Collection, "harvested health records"),
-    behaviour("first-access", 4, LateralMovement, "used unfamiliar services")
+    behaviour(RuleName::DeviceImpersonation, 3, DefenceEvasion, "took a device's MAC address"),
+    behaviour(RuleName::DevicesSilent, 3, Impact, "medical devices fell silent"),
+    behaviour(RuleName::DicomHarvesting, 3, Collection, "harvested studies"),
+    behaviour(RuleName::DirectoryListing, 4, Discovery, "listed the directory"),
+    behaviour(RuleName::DirectoryReplication, 4, CredentialAccess, "replicated the directory"),
+    behaviour(RuleName::DnsTunnel, 3, CommandAndControl, "tunnelled through DNS").outbound(),
+    behaviour(RuleName::FhirHarvesting, 5, Collection, "harvested health records"),
+    behaviour(RuleName::FirstAccess, 4, LateralMovement, "used unfamiliar services")
         .without_weight()
         .many_targets()
         .job_of("monitoring"),
-    behaviour("first-write", 5, LateralMovement, "wrote to an unfamiliar share"),
-    behaviour("hl7-impersonation", 3, Impact, "forged HL7 messages"),
-    behaviour("inbound-access", 4, InitialAccess, "connected from the internet"),
-    behaviour("mass-file-change", 4, Impact, "changed many files"),
-    behaviour("password-attack", 3, CredentialAccess, "tried passwords").job_of("scanner"),
-    behaviour("remote-administration", 3, LateralMovement, "administered other hosts")
+    behaviour(RuleName::FirstWrite, 5, LateralMovement, "wrote to an unfamiliar share"),
+    behaviour(RuleName::Hl7Impersonation, 3, Impact, "forged HL7 messages"),
+    behaviour(RuleName::InboundAccess, 4, InitialAccess, "connected from the internet"),
+    behaviour(RuleName::MassFileChange, 4, Impact, "changed many files"),
+    behaviour(RuleName::PasswordAttack, 3, CredentialAccess, "tried passwords").job_of("scanner"),
+    behaviour(RuleName::RemoteAdministration, 3, LateralMovement, "administered other hosts")
         .many_targets()
         .job_of("administration"),
-    behaviour("remote-control-tool", 3, CommandAndControl, "used a remote control tool").outbound(),
-    behaviour("ticket-harvesting", 4, CredentialAccess, "collected service tickets"),
-    behaviour("unusual-transfer", 4, Collection, "copied much data"),
-    behaviour("unusual-upload", 3, Exfiltration, "uploaded data to the internet").outbound(),
-    task("admin-token-used", 4),
-    task("audit-undelivered", 2),
-    task("backup-failing", 4),
-    task("bulk-dicom-transfer", 2).step(Collection, "sent many images to a new peer").expectable(),
-    task("capacity-low", 2),
-    task("connector-failing", 2),
-    task("feeds-failing", 6),
-    task("group-token-expires", 2),
-    task("history-incomplete", 2),
-    task("history-lagging", 2),
-    task(super::INCIDENT, 3),
-    task("medical-device-polled", 2),
-    task("policy-drift", 2),
-    task("policy-interruption", 2),
-    task("policy-retirement", 2),
-    task("recovery-file-access", 4),
-    task("risky-habits", 4),
-    task("sign-in-throttled", 4),
-    task("sign-in-wrong-codes", 4),
-    task("sink-failing", 2),
-    task("unapproved-remote-access", 2)
+    behaviour(RuleName::RemoteControlTool, 3, CommandAndControl, "used a remote control tool")
+        .outbound(),
+    behaviour(RuleName::TicketHarvesting, 4, CredentialAccess, "collected service tickets"),
+    behaviour(RuleName::UnusualTransfer, 4, Collection, "copied much data"),
+    behaviour(RuleName::UnusualUpload, 3, Exfiltration, "uploaded data to the internet").outbound(),
+    task(RuleName::AdminTokenUsed, 4),
+    task(RuleName::AuditUndelivered, 2),
+    task(RuleName::BackupFailing, 4),
+    task(RuleName::BulkDicomTransfer, 2)
+        .step(Collection, "sent many images to a new peer")
+        .expectable(),
+    task(RuleName::CapacityLow, 2),
+    task(RuleName::ConnectorFailing, 2),
+    task(RuleName::FeedsFailing, 6),
+    task(RuleName::GroupTokenExpires, 2),
+    task(RuleName::HistoryIncomplete, 2),
+    task(RuleName::HistoryLagging, 2),
+    task(RuleName::Incident, 3),
+    task(RuleName::MedicalDevicePolled, 2),
+    task(RuleName::PolicyDrift, 2),
+    task(RuleName::PolicyInterruption, 2).hygiene(),
+    task(RuleName::PolicyRetirement, 2),
+    task(RuleName::RecoveryFileAccess, 4),
+    task(RuleName::RiskyHabits, 4),
+    task(RuleName::SignInThrottled, 4),
+    task(RuleName::SignInWrongCodes, 4),
+    task(RuleName::SinkFailing, 2),
+    task(RuleName::UnapprovedRemoteAccess, 2)
         .step(LateralMovement, "used remote access without approval")
         .expectable(),
-    task("unusual-outbound-volume", 2).step(Exfiltration, "sent far more than usual").expectable(),
+    task(RuleName::UnusualOutboundVolume, 2)
+        .step(Exfiltration, "sent far more than usual")
+        .expectable(),
 ];
 
 pub fn find(name: &str) -> Option<&'static Definition> {
-    CATALOGUE.iter().find(|definition| definition.name == name)
+    CATALOGUE.iter().find(|definition| name == definition.name)
 }

@@ -10,6 +10,7 @@
 use std::collections::BTreeMap;
 
 use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 pub mod catalogue;
@@ -20,9 +21,8 @@ pub(crate) mod titles;
 
 pub use reference::EventRef;
 pub use rules::{
-    CAMPAIGN, CAMPAIGN_SITES_MIN, ELSEWHERE, INCIDENT, INDICATOR_SEEN, NEWS, NOTICED, RULES,
-    has_parts, is_about_each, is_act, is_behaviour, is_noticed, noticed_at, of_hit_sites, overlap,
-    reported_by,
+    CAMPAIGN_SITES_MIN, ELSEWHERE, NEWS, NOTICED, RULES, has_parts, is_about_each, is_act,
+    is_behaviour, is_noticed, noticed_at, of_hit_sites, overlap, reported_by,
 };
 pub use subject::*;
 
@@ -38,7 +38,7 @@ pub trait Rule: Sync {
     fn cause(&self) -> &'static str;
 
     /// The names that its findings bear.
-    fn names(&self) -> &'static [&'static str];
+    fn names(&self) -> &'static [RuleName];
 
     /// The apply version that brought it: it is silent until all nodes know it (`wardmesh cluster upgrade`).
     fn since(&self) -> u16 {
@@ -86,7 +86,7 @@ impl Severity {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     /// One of the rule's names.
-    pub rule: &'static str,
+    pub rule: RuleName,
     /// What it is about: a MAC address, a sensor.
     pub subject: String,
     /// How grave it is.

@@ -1,6 +1,7 @@
 //! Finding titles from apply version 2. The rules' own titles are hashed under version 1 and cannot change.
 
 use wardmesh_common::id::SiteId;
+use wardmesh_common::rule::RuleName;
 
 use super::{Subject, Verdict};
 
@@ -26,8 +27,8 @@ pub(crate) fn plain(subject: &Subject<'_>, verdict: &Verdict) -> Option<String> 
     Some(match subject {
         Subject::Device(_) => {
             let what = match verdict.rule {
-                "identity-moved" => "moved between sites",
-                "identity-concurrent" => "was active at several sites at once",
+                RuleName::IdentityMoved => "moved between sites",
+                RuleName::IdentityConcurrent => "was active at several sites at once",
                 _ => "is probably a vendor default that several devices share",
             };
             format!("{about} {what}: {}", site_list(&verdict.sites))
@@ -70,14 +71,14 @@ pub(crate) fn plain(subject: &Subject<'_>, verdict: &Verdict) -> Option<String> 
 
 fn health(verdict: &Verdict) -> Option<&'static str> {
     Some(match (verdict.rule, verdict.over) {
-        ("sensor-silent", false) => "has stopped reporting",
-        ("sensor-silent", true) => "is reporting again",
-        ("sensor-blind", false) => "receives no traffic from its mirror port or TAP",
-        ("sensor-blind", true) => "receives traffic again",
-        ("sensor-cloned", _) => "runs twice with one identity",
-        ("sensor-forked", _) => "was restored from an older image; unsent events are lost",
-        ("token-reused", _) => "had its enrolment token tried by another machine",
-        ("certificate-ends", false) => "has not renewed a certificate that expires soon",
+        (RuleName::SensorSilent, false) => "has stopped reporting",
+        (RuleName::SensorSilent, true) => "is reporting again",
+        (RuleName::SensorBlind, false) => "receives no traffic from its mirror port or TAP",
+        (RuleName::SensorBlind, true) => "receives traffic again",
+        (RuleName::SensorCloned, _) => "runs twice with one identity",
+        (RuleName::SensorForked, _) => "was restored from an older image; unsent events are lost",
+        (RuleName::TokenReused, _) => "had its enrolment token tried by another machine",
+        (RuleName::CertificateEnds, false) => "has not renewed a certificate that expires soon",
         _ => return None,
     })
 }

@@ -27,9 +27,9 @@ words!(Ruling { Named => "named", Split => "split", Mixed => "mixed", Ignored =>
 /// An answer. It covers the hosts that lie wholly within its document's sites.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LookAlike {
-    /// As [`wardmesh_inventory::look_alikes::services`] gives it.
+    /// As the inventory's `look_alikes::services` gives it.
     pub service: String,
-    /// As [`wardmesh_inventory::look_alikes::registrant`] gives them.
+    /// As the inventory's `look_alikes::registrant` gives them.
     pub registrants: Vec<String>,
     /// The outcome.
     pub ruling: Ruling,

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use wardmesh_common::id::{SensorId, SiteId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::detection::findings::Finding;
@@ -10,7 +11,7 @@ use super::inventory::belief::Belief;
 use super::inventory::devices::{Device, SITES_MAX};
 use super::inventory::extension::Extension;
 use super::inventory::presence::Presence;
-use crate::correlate::{CAMPAIGN, ELSEWHERE, of_hit_sites};
+use crate::correlate::{ELSEWHERE, of_hit_sites};
 
 impl Device {
     /// What was seen of a device at some sites; `None` where it was at none of them. What cannot be told to have been seen
@@ -96,7 +97,7 @@ impl Finding {
     /// What it says of the sites where it happened, and nothing of the others.
     #[must_use]
     pub(crate) fn of_its_sites(&self) -> Cow<'_, Self> {
-        if self.rule != CAMPAIGN {
+        if self.rule != RuleName::Campaign {
             return Cow::Borrowed(self);
         }
         let mut finding = self.clone();

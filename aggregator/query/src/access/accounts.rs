@@ -7,6 +7,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use wardmesh_common::id::TenantId;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{
     Account, Kind, Person, PersonEvent, PersonalCredential, Secret, UsedCodes,
@@ -281,12 +282,12 @@ impl QueryApi {
         tracing::warn!(account = id, from, "a sign-in failed");
         if failure.is_throttled {
             let title = format!("Sign-ins as {id} keep failing, the latest from {from}");
-            self.report_access(tenant, "sign-in-throttled", &id, Severity::Medium, title);
+            self.report_access(tenant, RuleName::SignInThrottled, &id, Severity::Medium, title);
         }
         let now = self.now();
         if is_code_wrong && self.guard.throttle.lock().note_wrong_code(claimed.target(), now) {
             let title = format!("The password of {id} was used with wrong codes, from {from}");
-            self.report_access(tenant, "sign-in-wrong-codes", &id, Severity::High, title);
+            self.report_access(tenant, RuleName::SignInWrongCodes, &id, Severity::High, title);
         }
         let about = format!("sign-in as {id}");
         self.refusals.note_account(Refused {

@@ -2,10 +2,6 @@
 //!
 //! Opening a link changes nothing, because mail scanners open links too. Each visit gets a new seed, which the form carries encrypted.
 
-use crate::access::second_factor::Spent;
-use data_encoding::BASE32_NOPAD;
-use std::net::IpAddr;
-use std::time::Duration;
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::Account;
@@ -18,6 +14,11 @@ use wardmesh_domain::documents::{self, Kind};
 use wardmesh_domain::state::resources::credentials::Role;
 use wardmesh_domain::state::resources::documents::ABSENT;
 use wardmesh_domain::state::resources::documents::Change;
+
+use crate::access::second_factor::Spent;
+use data_encoding::BASE32_NOPAD;
+use std::net::IpAddr;
+use std::time::Duration;
 
 use super::accounts::{owner, random, signed_in};
 use super::people::{describe, entry, read_address, read_name};

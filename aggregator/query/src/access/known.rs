@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use wardmesh_common::id::TenantId;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
 use wardmesh_domain::state::detection::findings::Severity;
@@ -23,7 +24,7 @@ pub enum Notice {
     TokenUsed(u64),
     Finding {
         tenant: TenantId,
-        rule: &'static str,
+        rule: RuleName,
         subject: String,
     },
     RefusedLogout,
@@ -36,7 +37,7 @@ impl QueryApi {
     pub fn report_access(
         &self,
         tenant: &TenantId,
-        rule: &'static str,
+        rule: RuleName,
         subject: &str,
         severity: Severity,
         title: String,
@@ -54,7 +55,7 @@ impl QueryApi {
         let api = self.clone();
         tokio::spawn(async move {
             if api.record(action).await.is_err() {
-                tracing::warn!(rule, "a finding about access could not be raised");
+                tracing::warn!(rule = rule.as_str(), "a finding about access could not be raised");
             }
         });
     }

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, FindingId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_detection::findings::{FindingFacts, has_parts};
-use wardmesh_domain::correlate::CAMPAIGN;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::findings::Finding;
 
@@ -109,7 +109,7 @@ impl Recipe for SummariesFor {
         let mut all = FindingSummaries { period: period(view.at()), ..FindingSummaries::default() };
         let previous = previous.filter(|one| one.period == all.period).unwrap_or_default();
         for finding in view.findings() {
-            if finding.rule == CAMPAIGN {
+            if finding.rule == RuleName::Campaign {
                 all.add_campaign(&view, &finding);
             } else if !has_parts(&finding) && view.owns_finding(finding.id) {
                 let Finding { id, revision, changed_at, .. } = *finding;

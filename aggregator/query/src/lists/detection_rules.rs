@@ -72,7 +72,10 @@ pub(super) fn list(
     );
     let unused = |name| Counted { name, ..Counted::default() };
     let mut rules: BTreeMap<_, _> = crate::inserted(
-        RULES.iter().flat_map(|rule| rule.names()).map(|name| (*name, unused(name))),
+        RULES
+            .iter()
+            .flat_map(|rule| rule.names())
+            .map(|name| (name.as_str(), unused(name.as_str()))),
     );
     for finding in &findings {
         let rule = rules.entry(&finding.rule).or_insert_with(|| unused(&finding.rule));

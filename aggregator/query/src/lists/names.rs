@@ -79,11 +79,9 @@ impl QueryApi {
         for term in terms {
             let known = match term.name().rsplit('.').next() {
                 Some("class") => self.known_classes(requester).await?,
-                Some("rule") => RULES
-                    .iter()
-                    .flat_map(|rule| rule.names())
-                    .map(|name| (*name).to_owned())
-                    .collect(),
+                Some("rule") => {
+                    RULES.iter().flat_map(|rule| rule.names()).map(ToString::to_string).collect()
+                }
                 _ => continue,
             };
             let mut named = term.named(Type::Keyword).chain(term.named(Type::Rule));

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use wardmesh_common::id::SiteId;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::correlate::INCIDENT;
 use wardmesh_domain::state::detection::findings::Finding;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::segmentation::{Draft, PolicyChange, Revision, Step};
@@ -59,7 +59,7 @@ impl Extent {
 
 /// The reason that a finding gets no block: its sites have different offenders.
 pub fn block_refusal(finding: &Finding) -> Option<&'static str> {
-    (finding.rule != INCIDENT && finding.own_sites().len() != 1).then_some(
+    (finding.rule != RuleName::Incident && finding.own_sites().len() != 1).then_some(
         "this needs a finding at exactly one site: for a campaign, use its linked findings",
     )
 }

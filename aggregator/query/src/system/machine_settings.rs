@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ipnet::IpNet;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::wording::has_private_key;
 use wardmesh_connectors::sinks::outlets::Outlet;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
@@ -76,7 +77,7 @@ impl QueryApi {
     /// Each access is a finding of its own, so that an open one hides no other.
     async fn report_recovery_access(&self, asked: &Requester, deed: &str) -> Result<(), Error> {
         let occasion = format!("{deed} {}", self.backend.state().applied());
-        let key = AlertKey::new("recovery-file-access", None, &occasion);
+        let key = AlertKey::new(RuleName::RecoveryFileAccess, None, &occasion);
         let title = format!("{} {deed}", asked.principal.name);
         self.raise(asked, vec![Alert::new(key, Severity::High, title, self.now())]).await
     }

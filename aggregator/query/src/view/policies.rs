@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_detection::findings::{began, traffic};
-use wardmesh_domain::correlate::INCIDENT;
 use wardmesh_domain::documents::{
     EarlierApproval, NeedAnswers, RuleCheck, RuleCoverage, RuleMonitoring,
 };
@@ -268,7 +268,7 @@ impl View<'_> {
 
     /// A finding's steps, and a block of their sources that ends at once. `None` if it has no site.
     pub fn incident(&self, finding: &Finding) -> Option<Incident> {
-        let is_incident = finding.rule == INCIDENT;
+        let is_incident = finding.rule == RuleName::Incident;
         let parts = if is_incident { self.state.campaign_parts(finding) } else { Vec::new() };
         let mut steps: Vec<&Finding> = parts.iter().map(|part| &**part).collect();
         steps.extend((!is_incident).then_some(finding));
@@ -283,7 +283,7 @@ impl View<'_> {
             Path {
                 finding: step.id,
                 source: facts.source,
-                has_other_targets: step.rule == "host-scan",
+                has_other_targets: step.rule == RuleName::HostScan,
                 targets: peer.into_iter().chain(reached).collect(),
             }
         });

@@ -13,7 +13,7 @@ use wardmesh_domain::state::inventory::source::Source;
 use wardmesh_inventory::classify::Knowledge;
 use wardmesh_inventory::cmms::likeness::is_own;
 use wardmesh_inventory::version::{Relation, Version, is_version};
-use wardmesh_inventory::words::{fold, has_digit};
+use wardmesh_inventory::words::fold;
 
 use super::Standing;
 use super::reach::Service;

@@ -139,7 +139,7 @@ impl Vector {
 
 /// The way to a flaw.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Access {
+pub(crate) struct Access {
     pub(super) vector: Vector,
     service: Option<Service>,
 }

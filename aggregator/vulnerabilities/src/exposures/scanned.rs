@@ -21,7 +21,7 @@ use super::reach::Access;
 use super::{Advised, Catalogue, Hit, Installed, Kind, Match, Part, Software, Standing};
 
 /// A device, and the site at which it was scanned.
-pub type Target = (DeviceId, SiteId);
+pub(super) type Target = (DeviceId, SiteId);
 
 /// The position of a check, and its result without the time of day. Devices share the exposures of equal ones.
 pub(super) type Finding = (u32, ScanResult);

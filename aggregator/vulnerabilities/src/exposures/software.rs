@@ -8,19 +8,19 @@ mod appliance;
 mod banners;
 mod component;
 pub(super) mod device;
-pub mod known;
+pub(crate) mod known;
 pub(super) mod listed;
 pub(super) mod updates;
-pub mod windows;
+pub(super) mod windows;
 
 use wardmesh_domain::advisory::Maker;
 use wardmesh_domain::state::inventory::source::Source;
+use wardmesh_inventory::cmms::units::ListedVersions;
+use wardmesh_inventory::windows::Windows;
 
 use self::windows::Compared;
 
 pub(super) use self::component::of_sbom;
-use wardmesh_inventory::cmms::units::ListedVersions;
-use wardmesh_inventory::windows::Windows;
 
 use self::known::Known;
 use super::reach::Service;

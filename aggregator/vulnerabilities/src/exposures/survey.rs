@@ -15,11 +15,11 @@ use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::vulnerabilities::device_dispositions::{Remedy, Treatments};
 use wardmesh_domain::state::vulnerabilities::sboms::Model;
+use wardmesh_inventory::cmms::unseen::Unseen;
 
 pub use self::cohorts::{Cohort, SharedExposure};
 pub use self::ranking::{Cursor, Selection};
 pub use self::totals::{Lead, Tally};
-use wardmesh_inventory::cmms::unseen::Unseen;
 
 use super::assessment::Assessment;
 use super::priority::Rank;

@@ -1,5 +1,6 @@
 //! The largest threat in a score, in a few words for a list.
 
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::wording;
 
 use super::Risk;
@@ -26,9 +27,9 @@ impl<'a> Risk<'a> {
 fn in_words(cause: Cause<'_>) -> String {
     match cause {
         Cause::Exposure(rated, _) => exposure(&rated),
-        Cause::Finding(finding) => match finding.rule.as_str() {
-            whole @ ("incident" | "campaign") => format!("Part of an open {whole}"),
-            rule => format!("Finding: {}", wording::rule_name(rule)),
+        Cause::Finding(finding) => match RuleName::find(&finding.rule) {
+            Some(whole) if whole.has_parts() => format!("Part of an open {whole}"),
+            _ => format!("Finding: {}", wording::rule_name(&finding.rule)),
         },
         Cause::EndOfLife(name, _) | Cause::Unsupported(name, _) => {
             format!("Support for {name} has ended")

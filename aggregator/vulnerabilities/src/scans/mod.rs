@@ -11,7 +11,7 @@ use std::io::Read;
 
 use wardmesh_common::time::Timestamp;
 use wardmesh_files::{Content, Faults};
-use wardmesh_inventory::scanner_exports::{Format, Scanner};
+use wardmesh_inventory::scanner_exports::Format;
 
 mod join;
 mod listed;

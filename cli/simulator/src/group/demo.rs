@@ -46,7 +46,7 @@ pub struct DemoGroup {
 
 impl DemoGroup {
     /// The hosts do not depend on the start or the length.
-    pub(crate) fn new(start: Timestamp, minutes: u32, has_fleets: bool) -> Self {
+    pub fn new(start: Timestamp, minutes: u32, has_fleets: bool) -> Self {
         let group = Group { has_fleets, ..Group::new(SEED, DEVICES, minutes, start) };
         let mut numbers = HashMap::new();
         let centre = Sites::centre(&group, &mut numbers);
@@ -72,7 +72,7 @@ impl DemoGroup {
     }
 
     /// The group while the demo runs. The clinic has updated its pumps.
-    pub(crate) fn live(start: Timestamp) -> Self {
+    pub fn live(start: Timestamp) -> Self {
         let mut demo = Self::new(start, LIVE_MINUTES, true);
         let Sites { north, south, clinic, .. } = &mut demo.sites;
         // The cloned pump reports at two sites, and would go back and forth between the versions.
@@ -93,13 +93,13 @@ impl DemoGroup {
     }
 
     /// A hospital's units of the fleets, or the centre's servers for them.
-    pub(crate) fn fleets(&self, site: Site) -> Vec<SimulatedDevice> {
+    pub fn fleets(&self, site: Site) -> Vec<SimulatedDevice> {
         let all = self.sites.get(site).into_iter().flat_map(|hospital| &hospital.devices);
         all.filter(|device| device.role.is_of_a_fleet()).cloned().map(SimulatedDevice::of).collect()
     }
 
     /// A site's capture of the usual traffic, in which an intruder scans each hospital's ward.
-    pub(crate) fn with_intruders(&self, site: Site) -> Frames {
+    pub fn with_intruders(&self, site: Site) -> Frames {
         let mut stream = self.usual(site, self.group.start);
         for (origin, comes) in INTRUDERS {
             let Some(hospital) = self.sites.get(origin) else { continue };

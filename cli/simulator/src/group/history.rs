@@ -46,7 +46,7 @@ fn has_remote_service(hours: u64, age: u32) -> bool {
 
 impl DemoGroup {
     /// A site's capture of the usual traffic, after the pumps' hourly reports a second before the start.
-    pub(crate) fn with_pump_reports(&self, site: Site) -> Frames {
+    pub fn with_pump_reports(&self, site: Site) -> Frames {
         let start = self.group.start;
         let reports = self.at_each_hospital([start.minus(Duration::from_secs(1))], report_pumps);
         self.capture(site, Box::new(merged(reports, self.usual(site, start))))
@@ -54,7 +54,7 @@ impl DemoGroup {
 
     /// A site's capture of some days before the start. In the last three hours an intrusion goes
     /// from north through the centre to south.
-    pub(crate) fn history(&self, site: Site, days: u32) -> Frames {
+    pub fn history(&self, site: Site, days: u32) -> Frames {
         let start = self.group.start;
         let times = (1..=days * 24).rev().map(|age| start.minus(HOUR * age));
         let hourly = self.at_each_hospital(times, |script, hospital, hours| {

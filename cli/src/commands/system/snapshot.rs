@@ -3,11 +3,12 @@
 use std::env::temp_dir;
 use std::path::{Path, PathBuf};
 
-use self::encryption::{Opened, Recipient};
-use self::save::Destination;
 use wardmesh_common::id::ClusterId;
 use wardmesh_common::space::Room;
 use wardmesh_node::backup::{self, Restored, SideFile};
+
+use self::encryption::{Opened, Recipient};
+use self::save::Destination;
 
 use crate::access::Consistency;
 use crate::api::Client;

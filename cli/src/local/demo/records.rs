@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::net::IpAddr;
 
+use wardmesh_common::rule::RuleName;
 use wardmesh_simulator::{DemoGroup, Site};
 
 use super::feeds::SERVERS;
@@ -234,8 +235,9 @@ pub(super) fn enter(staff: &Staff) -> anyhow::Result<()> {
     }
     let scanner = json!({"address": "10.9.0.252", "site": SITES[3].0, "role": "scanner", "reason": "Weekly vulnerability scan"});
     post("detection/hosts", scanner)?;
-    let clones =
-        staff.analyst.get("/api/v1/findings", &[("rule", "identity-concurrent".to_owned())])?;
+    let clones = staff
+        .analyst
+        .get("/api/v1/findings", &[("rule", RuleName::IdentityConcurrent.to_string())])?;
     let ids: Vec<_> = show::items(&clones["data"]).iter().map(|finding| &finding["id"]).collect();
     if !ids.is_empty() {
         let triage = json!({"ids": ids, "status": "in_progress", "assignee": "Biomedical engineering", "note": "Checking which pump got the copied configuration."});

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use wardmesh_common::rule::RuleName;
+
 use super::protection::Protection;
 use crate::api::Client;
 use crate::commands::prelude::*;
@@ -126,7 +128,7 @@ impl Report {
         writeln!(out, "HTTP API    {base}/api/v1   (documentation: {base}/docs)\n\nTry:")?;
         writeln!(out, "  wardmesh status --server {base}")?;
         writeln!(out, "  wardmesh list findings --server {base}")?;
-        let is_campaign = |finding: &&Value| finding["rule"] == "campaign";
+        let is_campaign = |finding: &&Value| finding["rule"] == RuleName::Campaign;
         if let Some(campaign) = self.findings.iter().find(is_campaign) {
             let id = text(&campaign["id"]);
             writeln!(out, "  wardmesh findings explain {id} --server {base}")?;

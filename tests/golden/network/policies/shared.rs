@@ -1,6 +1,7 @@
 //! Addresses that several devices share. The expected results are model-labelled.
 
 use wardmesh_common::event::Event;
+use wardmesh_common::rule::RuleName;
 
 use super::*;
 use crate::network::field::{events, lab_events};
@@ -360,7 +361,7 @@ impl Cluster {
         use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts, Endpoint};
         use wardmesh_domain::state::detection::findings::Severity;
 
-        let key = AlertKey::new("port-scan", "a".parse().ok(), "one");
+        let key = AlertKey::new(RuleName::PortScan, "a".parse().ok(), "one");
         let mut alert =
             Alert::new(key, Severity::High, "Scan".to_owned(), self.offline.state().at());
         let device = line(self.inventory().one("ips", ip), &["id"]).parse().ok();

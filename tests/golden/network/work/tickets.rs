@@ -1,5 +1,6 @@
 //! Tickets in stand-ins for ServiceNow and Jira. The leg `connect` uses a real Redmine.
 
+use wardmesh_common::rule::RuleName;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::testkit::tenant;
@@ -264,7 +265,7 @@ fn the_last_comment_counts_a_retired_unit() {
 #[test]
 fn work_without_units_gets_a_ticket() {
     let (mut group, desk) = Group::with_desk("jira", json!({"work": "kind:finding"}));
-    let key = AlertKey::new("backup-failing", None, "backups");
+    let key = AlertKey::new(RuleName::BackupFailing, None, "backups");
     let raise = vec![Alert::new(key, Severity::Medium, "The backup failed".into(), group.wait(1))];
     group.cluster.offline.apply(Alerts { raise, clear: Vec::new() }.into_action(tenant()));
     let failing = &group.cluster.list("findings?rule=backup-failing")[0];
@@ -328,7 +329,7 @@ fn work_that_ends_before_a_change_of_the_url_gets_its_comment() {
 impl Group {
     /// Raises or escalates one finding, and returns its ID.
     fn alarm(&mut self, severity: Severity) -> Value {
-        let key = AlertKey::new("backup-failing", None, "backups");
+        let key = AlertKey::new(RuleName::BackupFailing, None, "backups");
         let raise = vec![Alert::new(key, severity, "The backup failed".into(), self.wait(1))];
         self.cluster.offline.apply(Alerts { raise, clear: Vec::new() }.into_action(tenant()));
         self.cluster.sync_connectors();

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use wardmesh_common::domain_name::owned_domain;
+use wardmesh_common::rule::RuleName;
 use wardmesh_domain::state::detection::exceptions::suppression_id;
 use wardmesh_domain::state::detection::suppression_terms::{HOSTS_MAX, NEVER, Terms};
 use wardmesh_domain::state::detection::suppressions::{Scope, Suppress};
@@ -259,8 +260,7 @@ impl NewException {
             hosts: self.hosts.iter().map(host).collect::<Result<_, _>>()?,
             target: self.target.as_deref().map(read_target).transpose()?,
         };
-        let is_one_indicator = scope.rule.as_deref()
-            == Some(wardmesh_domain::correlate::INDICATOR_SEEN)
+        let is_one_indicator = scope.rule.as_deref() == Some(RuleName::IndicatorSeen.as_str())
             && scope.subject.is_some();
         let is_narrow = terms.target.is_some()
             || is_one_indicator

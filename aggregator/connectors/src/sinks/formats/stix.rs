@@ -7,8 +7,8 @@ use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use serde_json::{Value, json};
 use uuid::{Builder, Variant, Version};
 use wardmesh_common::indicator::Indicator;
+use wardmesh_common::rule::RuleName;
 use wardmesh_detection::findings::{FindingFacts, Host};
-use wardmesh_domain::correlate::{CAMPAIGN, INDICATOR_SEEN};
 use wardmesh_domain::state::detection::findings::Finding;
 
 use super::{PRODUCT, pruned};
@@ -35,7 +35,7 @@ pub fn bundle(
         modified: modified.to_rfc3339_millis(),
         objects: BTreeMap::new(),
     };
-    let is_campaign = finding.rule == CAMPAIGN;
+    let is_campaign = finding.rule == RuleName::Campaign;
     let name = if redact {
         format!("{} at {} healthcare sites", finding.rule, finding.sites.len())
     } else {
@@ -120,7 +120,7 @@ impl Bundle {
     }
 
     fn indicator(&mut self, finding: &Finding) -> Option<String> {
-        let value = (finding.rule == INDICATOR_SEEN).then_some(&finding.cause.subject)?;
+        let value = (finding.rule == RuleName::IndicatorSeen).then_some(&finding.cause.subject)?;
         let indicator = json!({
             "name": value,
             "description": "Seen in network traffic.",

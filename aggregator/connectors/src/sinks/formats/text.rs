@@ -6,10 +6,10 @@ use serde_json::Value;
 use wardmesh_detection::findings::{DEPENDENTS, Host, SOURCE_DEPENDENTS};
 use wardmesh_domain::state::detection::changes::Transition;
 use wardmesh_domain::state::detection::findings::Status;
+use wardmesh_domain::state::detection::notices::ROW;
 use wardmesh_domain::state::detection::steps::CHANGE;
 
 use crate::sinks::message::{Kind, Message};
-use wardmesh_domain::state::detection::notices::ROW;
 
 /// Messages that a mail shows in full. Each further one has its headline and link.
 const DETAILED_MAX: usize = 50;

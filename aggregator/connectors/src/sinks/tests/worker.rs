@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use serde_json::json;
+use wardmesh_common::rule::RuleName;
 use wardmesh_domain::documents::{BackupSchedule, LatestBackup};
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::audit::AUDIT_ENTRIES_MAX;
@@ -397,7 +398,7 @@ fn a_failed_or_overdue_backup_is_a_finding_until_one_succeeds_or_it_is_resolved(
     assert!(is_pending(&mut fleet, "backup-failing"));
     fleet.decide(Intent::Alerts(Alerts {
         raise: Vec::new(),
-        clear: vec![AlertKey::new("backup-failing", None, "backups")],
+        clear: vec![AlertKey::new(RuleName::BackupFailing, None, "backups")],
     }));
     wait(&mut fleet, 3_600);
     assert!(!is_pending(&mut fleet, "backup-failing"));

@@ -2,6 +2,7 @@
 
 mod timeline;
 
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::wording::is_rule;
 
 use super::findings::{self, finding};
@@ -22,8 +23,8 @@ pub(super) async fn spread(page: &Page, campaign: &Value) -> Result<Html, Failur
     let candidates = if let [only] = linked {
         json!([page.optional(Link::api("/findings").join(only.text())).await?])
     } else {
-        let source =
-            Link::api("/findings").with("rule", rule(campaign).unwrap_or("indicator-seen"));
+        let source = Link::api("/findings")
+            .with("rule", rule(campaign).unwrap_or(RuleName::IndicatorSeen.as_str()));
         page.take(source.with("since", campaign["first_seen"].text()), MEMBERS_MAX).await?
     };
     let mut members: Vec<_> =

@@ -8,6 +8,8 @@ mod record;
 mod response;
 mod suppressions;
 
+use wardmesh_common::rule::RuleName;
+
 use crate::pages::lists::{FINDINGS, List};
 use crate::pages::parts;
 use crate::pages::work::owners::{self, Owners};
@@ -175,7 +177,7 @@ pub(crate) fn involvement(finding: &Value) -> &'static str {
 
 /// Whether a finding is a campaign or an incident.
 pub(super) fn has_parts(finding: &Value) -> bool {
-    matches!(finding["rule"].text(), "campaign" | "incident")
+    RuleName::find(finding["rule"].text()).is_some_and(RuleName::has_parts)
 }
 
 /// A risk's reason or remedy, with its rule and class in words.

@@ -1,5 +1,7 @@
 //! Searches for indicators of compromise.
 
+use wardmesh_common::rule::RuleName;
+
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -87,7 +89,7 @@ async fn show(page: Page, Path(id): Path<String>) -> Reply {
         .lead(html! { (ui::status(hunt["state"].text())) " " (hunt["reason"].text()) })
         .actions(html! {
             @if hunt["met"].number() > 0 && !hunt["lookup"].flag() {
-                a.button.small href=(page.link("/findings").with("rule", "indicator-seen")) { "Triage the findings" }
+                a.button.small href=(page.link("/findings").with("rule", RuleName::IndicatorSeen)) { "Triage the findings" }
             }
             @if hunt["expires"].is_string() && hunt["feed"].is_null() && hunt["state"] != "done" && page.may("POST", "/hunts/{id}/stop") {
                 (parts::action(&page, Link::console("/hunts").join(&id).join("stop"), "Stop watching", "Stop matching new traffic?"))

@@ -1,5 +1,7 @@
 //! Sensors: their health, and what each can see.
 
+use wardmesh_common::rule::RuleName;
+
 use super::enrolment;
 use crate::pages::parts;
 use crate::prelude::*;
@@ -105,7 +107,9 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
 /// The latest findings about silent or blind sensors at a site.
 async fn outages(page: &Page, site: &str) -> Result<Html, Failure> {
     let select = |link: Link| {
-        link.with("site", site).with("rule", "sensor-silent").and("rule", "sensor-blind")
+        link.with("site", site)
+            .with("rule", RuleName::SensorSilent)
+            .and("rule", RuleName::SensorBlind)
     };
     let latest = page.take(select(Link::api("/findings")), OUTAGES_SHOWN).await?;
     let table = Table::new("Outages")

@@ -2,14 +2,13 @@
 
 use std::sync::LazyLock;
 
+use wardmesh_common::rule::RuleName;
+
 use super::super::catalogue::{self, CATALOGUE, Definition};
 use super::super::{Rule, Subject, Verdict};
 
-/// The rule of findings that belong to one intrusion.
-pub const INCIDENT: &str = "incident";
-
 /// The catalogue's rules, except those that version 1 raised from signals.
-static NAMES: LazyLock<Vec<&str>> = LazyLock::new(|| {
+static NAMES: LazyLock<Vec<RuleName>> = LazyLock::new(|| {
     let all = CATALOGUE.iter().map(|definition| definition.name);
     all.filter(|name| !super::signals::Noticed.names().contains(name)).collect()
 });
@@ -23,7 +22,7 @@ pub fn is_behaviour(rule: &str) -> bool {
 /// Whether a rule's findings consist of other findings.
 #[must_use]
 pub fn has_parts(rule: &str) -> bool {
-    matches!(rule, super::CAMPAIGN | INCIDENT)
+    RuleName::find(rule).is_some_and(RuleName::has_parts)
 }
 
 pub(super) struct Alerted;
@@ -33,7 +32,7 @@ impl Rule for Alerted {
         "alerted"
     }
 
-    fn names(&self) -> &'static [&'static str] {
+    fn names(&self) -> &'static [RuleName] {
         &NAMES
     }
 

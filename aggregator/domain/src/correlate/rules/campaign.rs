@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use wardmesh_common::id::SiteId;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::super::{
@@ -22,19 +23,16 @@ const WINDOW: Duration = Duration::from_hours(24);
 /// Sites that are named in words and in detail.
 const NAMED_MAX: usize = 32;
 
-/// The rule's name.
-pub const CAMPAIGN: &str = "campaign";
-
 /// Raises `campaign`; counts spells.
 pub(super) struct Campaign;
 
 impl Rule for Campaign {
     fn cause(&self) -> &'static str {
-        CAMPAIGN
+        RuleName::Campaign.as_str()
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &[CAMPAIGN]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::Campaign]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
@@ -127,7 +125,7 @@ fn verdict(name: &str, order: &[Part<'_>], others: Others<'_>) -> Verdict {
     evidence.sort_unstable();
     evidence.truncate(REFERENCES_MAX);
     Verdict {
-        rule: CAMPAIGN,
+        rule: RuleName::Campaign,
         subject: name.to_owned(),
         severity: Severity::Critical,
         title: format!(

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use wardmesh_common::rule::RuleName;
+
 use super::super::{Rule, Severity, Subject, Verdict};
 
 /// Raises `certificate-ends`; counts how often it came so far.
@@ -9,11 +11,11 @@ pub(super) struct CertificateEnds;
 
 impl Rule for CertificateEnds {
     fn cause(&self) -> &'static str {
-        "certificate-ends"
+        RuleName::CertificateEnds.as_str()
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &["certificate-ends"]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::CertificateEnds]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
@@ -32,7 +34,7 @@ impl Rule for CertificateEnds {
             false => "has renewed its certificate",
         };
         Some(Verdict {
-            rule: "certificate-ends",
+            rule: RuleName::CertificateEnds,
             subject,
             severity: Severity::Medium,
             title: format!("{whose} {what}"),

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use wardmesh_common::rule::RuleName;
+
 use super::super::{ClockFault, Rule, Severity, Subject, Verdict};
 
 /// Raises `clock-suspect`; counts how often the clock went wrong.
@@ -10,11 +12,11 @@ pub(super) struct ClockSuspect;
 
 impl Rule for ClockSuspect {
     fn cause(&self) -> &'static str {
-        "clock-suspect"
+        RuleName::ClockSuspect.as_str()
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &["clock-suspect"]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::ClockSuspect]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
@@ -39,7 +41,7 @@ fn verdict(whose: &str, subject: String, fault: ClockFault) -> Verdict {
     let state = if fault.off { "off" } else { "right again" };
     let detail = [("offset_seconds", seconds.to_string()), ("clock", state.to_owned())];
     Verdict {
-        rule: "clock-suspect",
+        rule: RuleName::ClockSuspect,
         subject,
         severity: Severity::Medium,
         title: format!(

@@ -1,6 +1,8 @@
 //! A node's or a sensor's volume ran full: nothing is lost that was acknowledged, but what waits for
 //! room is not seen by anybody.
 
+use wardmesh_common::rule::RuleName;
+
 use super::super::{Rule, Severity, Shortage, Subject, Verdict};
 
 /// Raises `node-disk-full`; counts how often.
@@ -11,11 +13,11 @@ pub(super) struct SensorDiskFull;
 
 impl Rule for NodeDiskFull {
     fn cause(&self) -> &'static str {
-        "node-disk-full"
+        RuleName::NodeDiskFull.as_str()
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &["node-disk-full"]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::NodeDiskFull]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
@@ -31,17 +33,17 @@ impl Rule for NodeDiskFull {
             )
         };
         let severity = if shortage.enough { Severity::Medium } else { Severity::High };
-        Some(verdict("node-disk-full", severity, title, shortage))
+        Some(verdict(RuleName::NodeDiskFull, severity, title, shortage))
     }
 }
 
 impl Rule for SensorDiskFull {
     fn cause(&self) -> &'static str {
-        "sensor-disk-full"
+        RuleName::SensorDiskFull.as_str()
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &["sensor-disk-full"]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::SensorDiskFull]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
@@ -52,16 +54,11 @@ impl Rule for SensorDiskFull {
              in the sensor's health counters",
             shortage.name
         );
-        Some(verdict("sensor-disk-full", Severity::High, title, shortage))
+        Some(verdict(RuleName::SensorDiskFull, Severity::High, title, shortage))
     }
 }
 
-fn verdict(
-    rule: &'static str,
-    severity: Severity,
-    title: String,
-    shortage: &Shortage<'_>,
-) -> Verdict {
+fn verdict(rule: RuleName, severity: Severity, title: String, shortage: &Shortage<'_>) -> Verdict {
     let detail = shortage.detail.iter().map(|(name, value)| ((*name).to_owned(), value.clone()));
     Verdict {
         rule,

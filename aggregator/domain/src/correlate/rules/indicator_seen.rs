@@ -2,21 +2,20 @@
 
 use std::collections::BTreeMap;
 
-use super::super::{DEVICES_MAX, REFERENCES_MAX, Rule, Severity, Subject, Verdict};
+use wardmesh_common::rule::RuleName;
 
-/// The rule's name, and the kind of its cause.
-pub const INDICATOR_SEEN: &str = "indicator-seen";
+use super::super::{DEVICES_MAX, REFERENCES_MAX, Rule, Severity, Subject, Verdict};
 
 /// Raises `indicator-seen`; counts events.
 pub(super) struct IndicatorSeen;
 
 impl Rule for IndicatorSeen {
     fn cause(&self) -> &'static str {
-        INDICATOR_SEEN
+        RuleName::IndicatorSeen.as_str()
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &[INDICATOR_SEEN]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::IndicatorSeen]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
@@ -31,7 +30,7 @@ impl Rule for IndicatorSeen {
         evidence.sort_unstable();
         evidence.truncate(REFERENCES_MAX);
         Some(Verdict {
-            rule: INDICATOR_SEEN,
+            rule: RuleName::IndicatorSeen,
             subject: seen.value.to_owned(),
             severity: Severity::High,
             title: format!("{} was met by {count} devices at {names}", seen.value),

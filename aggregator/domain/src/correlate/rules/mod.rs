@@ -18,9 +18,8 @@ mod signals;
 mod token_reused;
 mod unlike_its_kind;
 
-pub use alerted::{INCIDENT, has_parts, is_behaviour};
-pub use campaign::{CAMPAIGN, ELSEWHERE, SITES_MIN as CAMPAIGN_SITES_MIN, of_hit_sites};
-pub use indicator_seen::INDICATOR_SEEN;
+pub use alerted::{has_parts, is_behaviour};
+pub use campaign::{ELSEWHERE, SITES_MIN as CAMPAIGN_SITES_MIN, of_hit_sites};
 pub use same_identity::overlap;
 pub use signals::{NEWS, NOTICED, is_about_each, is_act, is_noticed, noticed_at};
 

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use wardmesh_common::rule::RuleName;
+
 use super::super::{Blindness, Outage, Rule, Severity, Subject, Verdict, Watch};
 
 /// Raises `sensor-silent`; counts outages.
@@ -15,11 +17,11 @@ pub(super) struct SiteBlind;
 
 impl Rule for SensorSilent {
     fn cause(&self) -> &'static str {
-        "sensor-silent"
+        RuleName::SensorSilent.as_str()
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &["sensor-silent"]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::SensorSilent]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
@@ -29,17 +31,17 @@ impl Rule for SensorSilent {
             true => "says nothing: what happens there is not seen",
             false => "was silent and is heard again; what it saw meanwhile comes late",
         };
-        Some(of_sensor("sensor-silent", watch, outage, what))
+        Some(of_sensor(RuleName::SensorSilent, watch, outage, what))
     }
 }
 
 impl Rule for SensorBlind {
     fn cause(&self) -> &'static str {
-        "sensor-blind"
+        RuleName::SensorBlind.as_str()
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &["sensor-blind"]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::SensorBlind]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
@@ -49,11 +51,11 @@ impl Rule for SensorBlind {
             true => "runs and gets no frame: the mirror port or tap gives it nothing",
             false => "got no frame for a while and gets some again",
         };
-        Some(of_sensor("sensor-blind", watch, outage, what))
+        Some(of_sensor(RuleName::SensorBlind, watch, outage, what))
     }
 }
 
-fn of_sensor(rule: &'static str, watch: &Watch<'_>, outage: Outage, what: &str) -> Verdict {
+fn of_sensor(rule: RuleName, watch: &Watch<'_>, outage: Outage, what: &str) -> Verdict {
     Verdict {
         rule,
         subject: watch.sensor.to_string(),
@@ -72,11 +74,11 @@ fn of_sensor(rule: &'static str, watch: &Watch<'_>, outage: Outage, what: &str) 
 
 impl Rule for SiteBlind {
     fn cause(&self) -> &'static str {
-        "site-blind"
+        RuleName::SiteBlind.as_str()
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &["site-blind"]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::SiteBlind]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
@@ -88,7 +90,7 @@ impl Rule for SiteBlind {
             false => "is not seen at all: nothing that is missing here is a sign of peace",
         };
         Some(Verdict {
-            rule: "site-blind",
+            rule: RuleName::SiteBlind,
             subject: site.to_string(),
             severity: Severity::High,
             title: format!("{site} {what}"),

@@ -7,6 +7,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use wardmesh_common::rule::RuleName;
+
 use super::super::{Named, REFERENCES_MAX, Rule, Severity, Stay, Stays, Subject, Verdict, Visit};
 
 /// The most that two event times may be wrong to each other: NTP-disciplined sensors stay within a
@@ -36,8 +38,8 @@ impl Rule for SameIdentity {
         "same-identity"
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &["identity-moved", "identity-concurrent", "identity-vendor-duplicate"]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::IdentityMoved, RuleName::IdentityConcurrent, RuleName::IdentityVendorDuplicate]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
@@ -72,7 +74,7 @@ fn verdict(name: Named<'_>, seen: &Stays<'_>) -> Verdict {
     }
 }
 
-fn kind(name: Named<'_>, stays: &[Stay<'_>]) -> (&'static str, Severity, &'static str) {
+fn kind(name: Named<'_>, stays: &[Stay<'_>]) -> (RuleName, Severity, &'static str) {
     let pairs = stays.iter().enumerate().flat_map(|(at, one)| {
         stays.iter().skip(at + 1).map(move |other| (one.visits, other.visits))
     });
@@ -80,13 +82,13 @@ fn kind(name: Named<'_>, stays: &[Stay<'_>]) -> (&'static str, Severity, &'stati
     let is_default = matches!(name, Named::Mac(mac) if DUPLICATES.contains(&mac.0));
     if is_default || (is_at_once && stays.len() > SITES_OF_ONE_MAX) {
         let what = "is an address that several devices bear, at";
-        return ("identity-vendor-duplicate", Severity::Low, what);
+        return (RuleName::IdentityVendorDuplicate, Severity::Low, what);
     }
     if is_at_once {
         let what = "is at several sites at once: a copied address, or two devices with one, at";
-        return ("identity-concurrent", Severity::High, what);
+        return (RuleName::IdentityConcurrent, Severity::High, what);
     }
-    ("identity-moved", Severity::Informational, "moved between")
+    (RuleName::IdentityMoved, Severity::Informational, "moved between")
 }
 
 /// Whether two sites' visits overlap by more than the clocks' error; a single sight within another

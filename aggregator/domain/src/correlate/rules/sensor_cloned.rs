@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use wardmesh_common::rule::RuleName;
+
 use super::super::{Rule, Severity, Subject, Verdict};
 
 /// Raises `sensor-cloned`; counts how often the older start spoke again after the newer.
@@ -9,18 +11,18 @@ pub(super) struct SensorCloned;
 
 impl Rule for SensorCloned {
     fn cause(&self) -> &'static str {
-        "sensor-cloned"
+        RuleName::SensorCloned.as_str()
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &["sensor-cloned"]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::SensorCloned]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
         let Subject::Sensor(watch) = subject else { return None };
         let clones = watch.cloned?;
         Some(Verdict {
-            rule: "sensor-cloned",
+            rule: RuleName::SensorCloned,
             subject: watch.sensor.to_string(),
             severity: Severity::High,
             title: format!(

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use wardmesh_common::rule::RuleName;
+
 use super::super::{Rule, Severity, Subject, Verdict};
 
 /// Raises `sensor-forked`; counts hellos and batches that show it.
@@ -9,11 +11,11 @@ pub(super) struct SensorForked;
 
 impl Rule for SensorForked {
     fn cause(&self) -> &'static str {
-        "sensor-forked"
+        RuleName::SensorForked.as_str()
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &["sensor-forked"]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::SensorForked]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
@@ -21,7 +23,7 @@ impl Rule for SensorForked {
         let fork = watch.forked?;
         let detail = [("epoch", format!("{:016x}", fork.epoch)), ("seq", fork.seq.to_string())];
         Some(Verdict {
-            rule: "sensor-forked",
+            rule: RuleName::SensorForked,
             subject: watch.sensor.to_string(),
             severity: Severity::High,
             title: format!(

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use wardmesh_common::rule::RuleName;
+
 use super::super::{Rule, Severity, Subject, Verdict};
 
 /// Raises `token-reused`; counts attempts.
@@ -9,18 +11,18 @@ pub(super) struct TokenReused;
 
 impl Rule for TokenReused {
     fn cause(&self) -> &'static str {
-        "token-reused"
+        RuleName::TokenReused.as_str()
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &["token-reused"]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::TokenReused]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
         let Subject::Sensor(watch) = subject else { return None };
         let contest = watch.contested?;
         Some(Verdict {
-            rule: "token-reused",
+            rule: RuleName::TokenReused,
             subject: watch.sensor.to_string(),
             severity: Severity::High,
             title: format!(

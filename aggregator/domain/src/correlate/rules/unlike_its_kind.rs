@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use wardmesh_common::id::DeviceId;
+use wardmesh_common::rule::RuleName;
 
 use super::super::{Conduct, Kin, Rule, Severity, Subject, Verdict};
 
@@ -36,11 +37,11 @@ pub(super) struct UnlikeItsKind;
 
 impl Rule for UnlikeItsKind {
     fn cause(&self) -> &'static str {
-        "unlike-its-kind"
+        RuleName::UnlikeItsKind.as_str()
     }
 
-    fn names(&self) -> &'static [&'static str] {
-        &["unlike-its-kind"]
+    fn names(&self) -> &'static [RuleName] {
+        &[RuleName::UnlikeItsKind]
     }
 
     fn judge(&self, subject: &Subject<'_>) -> Option<Verdict> {
@@ -83,7 +84,7 @@ fn verdict(kin: &Kin<'_>, devices: Vec<DeviceId>, differences: &[String]) -> Ver
     };
     let detail = [("devices", kin.devices.to_string()), ("difference", differences.join(", "))];
     Verdict {
-        rule: "unlike-its-kind",
+        rule: RuleName::UnlikeItsKind,
         subject: name.clone(),
         severity: Severity::Medium,
         title: format!("{} devices of the kind {name} {what}", kin.devices),

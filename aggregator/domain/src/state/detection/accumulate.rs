@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::id::{DeviceId, FindingId, SensorId, SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 
 use super::alerts::{Alert, AlertKey, Endpoint, Facts, LATEST, Queued};
 use super::changes::{Changed, FindingChange, Transition};
@@ -55,7 +56,7 @@ impl State {
             }
         }
         for (tenant, rule) in acts {
-            self.review_campaign(entry, tenant, rule);
+            self.review_campaign(entry, tenant, rule.as_str());
         }
         for (tenant, id) in attacks {
             self.review_incident(entry, &tenant, id);
@@ -250,7 +251,7 @@ pub(super) fn title(definition: &Definition, key: &AlertKey, context: &Context) 
     };
     let who = match context.device_count {
         _ if definition.is_per_source() => address(facts.source, "An unidentified host"),
-        0 if definition.name == "inventory-full" => "Devices".to_owned(),
+        0 if definition.name == RuleName::InventoryFull => "Devices".to_owned(),
         0 => "A host outside the inventory".to_owned(),
         count => counted(count as usize, "device"),
     };

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 
 use wardmesh_common::id::{DeviceId, SensorId, SiteId, TenantId};
 use wardmesh_common::net::{MacAddress, Transport};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::findings::{Cause, EventRef, Finding, Severity};
@@ -36,8 +37,8 @@ record!(AlertKey { rule, site, key });
 impl AlertKey {
     /// Names a finding.
     #[must_use]
-    pub fn new(rule: &str, site: Option<SiteId>, key: &str) -> Self {
-        Self { rule: rule.to_owned(), site, key: key.to_owned() }
+    pub fn new(rule: RuleName, site: Option<SiteId>, key: &str) -> Self {
+        Self { rule: rule.to_string(), site, key: key.to_owned() }
     }
 
     /// The key of a finding that alerts raised.
@@ -45,7 +46,8 @@ impl AlertKey {
     pub fn of(finding: &Finding) -> Option<Self> {
         let subject = (finding.cause.kind == NOTICED).then_some(&finding.cause.subject)?;
         let key = subject.split_once(KEY_SEPARATOR).map_or("", |(_, key)| key);
-        Some(Self::new(&finding.rule, finding.sites.first().cloned(), key))
+        let site = finding.sites.first().cloned();
+        Some(Self { rule: finding.rule.clone(), site, key: key.to_owned() })
     }
 
     /// With an empty key this is the cause that version 1 used for a rule at a site.
@@ -172,12 +174,12 @@ impl Alert {
 
     /// One occurrence of a signal or deviation; `None` if the catalogue lacks the rule.
     pub(in crate::state) fn catalogued(
-        rule: &str,
+        rule: RuleName,
         site: &SiteId,
         at: Timestamp,
         evidence: EventRef,
     ) -> Option<Self> {
-        let severity = catalogue::find(rule)?.severity;
+        let severity = catalogue::find(rule.as_str())?.severity;
         let key = AlertKey::new(rule, Some(site.clone()), "");
         Some(Self { evidence: vec![evidence], ..Self::new(key, severity, String::new(), at) })
     }
@@ -254,14 +256,14 @@ impl State {
     pub(in crate::state) fn note_deviation(
         &mut self,
         tenant: &TenantId,
-        rule: &str,
+        rule: RuleName,
         site: &SiteId,
         device: DeviceId,
         (at, what): (Timestamp, &str),
         evidence: EventRef,
     ) {
         if self.is_v1() {
-            if let Some(incident) = self.incident(tenant, rule, site, (at, evidence)) {
+            if let Some(incident) = self.incident(tenant, rule.as_str(), site, (at, evidence)) {
                 incident.note(device, (at, what), evidence);
             }
         } else if let Some(alert) = Alert::catalogued(rule, site, at, evidence) {

@@ -285,7 +285,7 @@ impl State {
         };
         let rule = rule.filter(|_| self.has_learned(&tenant, &site, at));
         if let Some(mut alert) =
-            rule.and_then(|rule| Alert::catalogued(rule.as_str(), &site, at, evidence))
+            rule.and_then(|met| Alert::catalogued(met.rule(), &site, at, evidence))
         {
             let what = match &key.1 {
                 Counterpart::Address(ip) => ip.to_string(),

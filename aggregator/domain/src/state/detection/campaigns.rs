@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Included, Unbounded};
 
 use wardmesh_common::id::{FindingId, SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 
 use super::context::Context;
 use super::duplicates::DUPLICATE_OF;
 use super::findings::{Cause, Finding, Status};
 use super::spells::join_spells;
 use crate::correlate::{
-    CAMPAIGN, CAMPAIGN_SITES_MIN, INCIDENT, INDICATOR_SEEN, Incident, NOTICED, REFERENCES_MAX,
-    Spell, Subject, has_parts, noticed_at,
+    CAMPAIGN_SITES_MIN, Incident, NOTICED, REFERENCES_MAX, Spell, Subject, has_parts, noticed_at,
 };
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Removable};
@@ -88,7 +88,9 @@ impl State {
             ))
         });
         let mut all: Vec<_> = sources.collect();
-        if let Some(finding) = self.finding_by_cause(&cause(tenant, INDICATOR_SEEN, name)) {
+        if let Some(finding) =
+            self.finding_by_cause(&cause(tenant, RuleName::IndicatorSeen.as_str(), name))
+        {
             for (site, share) in self.context_of(finding).into_iter().flat_map(|one| &one.shares) {
                 let part = self.finding_within(finding, std::slice::from_ref(site));
                 all.extend(part.map(|part| (part, std::slice::from_ref(&share.period))));
@@ -192,12 +194,13 @@ impl State {
     pub fn linked(&self, finding: &Finding) -> Vec<FindingId> {
         let (tenant, about) = (&finding.cause.tenant, &finding.cause.subject);
         let find = |kind, subject: &str| self.finding_by_cause(&cause(tenant, kind, subject));
-        if finding.rule == INCIDENT {
+        if finding.rule == RuleName::Incident {
             return self.incident_links(finding).collect();
         }
-        if finding.rule != CAMPAIGN {
-            let campaigns =
-                [&finding.rule, about].into_iter().filter_map(|name| find(CAMPAIGN, name));
+        if finding.rule != RuleName::Campaign {
+            let campaigns = [&finding.rule, about]
+                .into_iter()
+                .filter_map(|name| find(RuleName::Campaign.as_str(), name));
             return campaigns
                 .filter(|one| self.is_part_of(finding, one))
                 .map(|one| one.id)
@@ -205,7 +208,7 @@ impl State {
                 .chain(finding.detail.get(DUPLICATE_OF).and_then(|id| id.parse().ok()))
                 .collect();
         }
-        if let Some(indicator) = find(INDICATOR_SEEN, about) {
+        if let Some(indicator) = find(RuleName::IndicatorSeen.as_str(), about) {
             return vec![indicator.id];
         }
         if self.is_v1() {

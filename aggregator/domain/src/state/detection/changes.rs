@@ -5,12 +5,12 @@
 use std::ops::Bound::{Excluded, Unbounded};
 
 use wardmesh_common::id::{FindingId, SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::announced::NewExposure;
 use super::findings::{Finding, Severity, Status};
 use super::suppressions::Suppression;
-use crate::correlate::INCIDENT;
 use crate::state::State;
 use crate::state::storage::record::{record, variants, words};
 use crate::state::storage::table::{Entity, Removable};
@@ -129,7 +129,7 @@ impl State {
         let known = self.finding(&next.cause.tenant, next.id);
         // Folding duplicates is no news, unless it completes an incident.
         let is_graver = known.is_none_or(|known| next.severity > known.severity);
-        if self.scratch.is_folding && !(next.rule == INCIDENT && is_graver) {
+        if self.scratch.is_folding && !(next.rule == RuleName::Incident && is_graver) {
             return;
         }
         let transition = match known {

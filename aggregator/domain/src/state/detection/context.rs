@@ -94,8 +94,12 @@ impl State {
         let incidents: Vec<_> = self.tables.incidents.in_row_order().cloned().collect();
         self.tables.incidents.remove(incidents.iter().map(Entity::key));
         for incident in incidents {
-            let cause =
-                AlertKey::new(&incident.name, Some(incident.site), "").cause(&incident.tenant);
+            let cause = AlertKey {
+                rule: incident.name.clone(),
+                site: Some(incident.site),
+                key: String::new(),
+            }
+            .cause(&incident.tenant);
             let Some(finding) = self.finding_by_cause(&cause).cloned() else { continue };
             self.adopt_devices(&finding);
             self.tables.finding_contexts.insert(Context {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::net::Transport;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::alerts::Alert;
@@ -37,7 +38,7 @@ const STEP_MIN: usize = 1_000;
 /// Something that is new of a device.
 struct News {
     /// What it is called.
-    name: &'static str,
+    name: RuleName,
     /// Since when (event time).
     at: Timestamp,
     /// What exactly.
@@ -97,7 +98,7 @@ impl State {
             self.violations(device).into_iter().max_by_key(|service| service.first_seen);
         news.extend(violation.map(|service| {
             let (at, what) = (service.first_seen, service.to_string());
-            News { name: "policy-violated", at, what }
+            News { name: RuleName::PolicyViolated, at, what }
         }));
         let (tenant, id) = (device.tenant.clone(), device.id);
         let was_computer =
@@ -108,7 +109,8 @@ impl State {
         let is_administered = |news: &News| {
             let mut new =
                 device.services.iter().filter(|service| service.first_seen.plus(REARM) > news.at);
-            news.name == "new-service" && new.all(|service| device.is_administered_by(service))
+            news.name == RuleName::NewService
+                && new.all(|service| device.is_administered_by(service))
         };
         let is_administered = self.is_v3_or_later() && news.iter().any(is_administered);
         let Some(device) = self.tables.devices.at_mut(slot) else { return };
@@ -117,10 +119,10 @@ impl State {
         let Some((site, evidence)) = place else { return };
         for News { name, at, what } in due {
             let routine = match name {
-                "class-changed" if may_be_dock => {
+                RuleName::ClassChanged if may_be_dock => {
                     Some("one computer replaced another, as on a docking station")
                 }
-                "new-service" if is_administered => Some("a Windows host is administered"),
+                RuleName::NewService if is_administered => Some("a Windows host is administered"),
                 _ => None,
             };
             if let Some(routine) = routine
@@ -231,7 +233,7 @@ fn appeared(device: &Device, learned: Timestamp) -> Option<News> {
     let is_expected = device.evidence.iter().any(|known| known.source.is_given());
     let is_new = !is_expected && device.first_seen.min(device.known_at) > learned;
     let what = device.identity.to_string();
-    is_new.then_some(News { name: "new-device", at: device.first_seen, what })
+    is_new.then_some(News { name: RuleName::NewDevice, at: device.first_seen, what })
 }
 
 /// It says that it is something else than it was for a week.
@@ -243,7 +245,7 @@ fn changed(device: &Device, known: Timestamp) -> Option<News> {
         }
         None => super::v1::class_change(device, known)?,
     };
-    Some(News { name: "class-changed", at, what })
+    Some(News { name: RuleName::ClassChanged, at, what })
 }
 
 /// A fixed-function device uses a service that it did not use while it was learned.
@@ -268,7 +270,7 @@ fn spoke(device: &Device, known: Timestamp, period: Duration, is_v4: bool) -> Op
     let services = device.services.iter().filter(|_| device.single).filter(is_new);
     let latest = services.max_by_key(|service| service.first_seen)?;
     let (at, what) = (latest.first_seen, latest.to_string());
-    Some(News { name: "new-service", at, what })
+    Some(News { name: RuleName::NewService, at, what })
 }
 
 /// It should be there no more.
@@ -278,7 +280,7 @@ fn back(device: &Device) -> Option<News> {
     // A day to carry it out.
     let is_back = is_retired && device.last_seen > label.first_seen.plus(REARM);
     let what = device.identity.to_string();
-    is_back.then_some(News { name: "retired-device", at: device.last_seen, what })
+    is_back.then_some(News { name: RuleName::RetiredDevice, at: device.last_seen, what })
 }
 
 /// The reference of what has none of its own.

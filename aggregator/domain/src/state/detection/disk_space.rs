@@ -1,6 +1,7 @@
 //! Findings about full volumes and spools. Nodes and sensors report their own, and a finding stays until the next report.
 
 use wardmesh_common::id::{NodeId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::findings::{Cause, Finding};
@@ -113,7 +114,7 @@ impl State {
     pub fn spool_loss(&self, sensor: &Sensor) -> Option<SpoolLoss> {
         let cause = Cause {
             tenant: sensor.tenant.clone(),
-            kind: "sensor-disk-full".to_owned(),
+            kind: RuleName::SensorDiskFull.to_string(),
             subject: sensor.id.to_string(),
         };
         self.finding_by_cause(&cause).filter(|one| one.status.is_pending()).and_then(SpoolLoss::of)

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_common::id::{DeviceId, FindingId, SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 
 use super::accumulate::title;
 use super::alerts::AlertKey;
@@ -13,7 +14,7 @@ use super::findings::{Finding, Severity, Status};
 use super::handling::Handling;
 use super::intrusions::is_attack;
 use super::reach::{UNRESOLVED_MAX, target};
-use crate::correlate::{CAMPAIGN, INCIDENT, REFERENCES_MAX, catalogue, is_noticed};
+use crate::correlate::{REFERENCES_MAX, catalogue, is_noticed};
 use crate::state::inventory::copies::Folded;
 use crate::state::inventory::plan::Realm;
 use crate::state::storage::table::Entity;
@@ -84,7 +85,7 @@ impl State {
         &mut self,
         entry: &mut Entry,
         (tenant, id): (&TenantId, DeviceId),
-        (rule, site): (&str, &SiteId),
+        (rule, site): (RuleName, &SiteId),
     ) {
         let keys = self.merged_ids(tenant, id);
         let keys = keys.map(|id| AlertKey::new(rule, Some(site.clone()), &id.to_string()));
@@ -105,9 +106,13 @@ impl State {
 
     fn rested_on_copies(&self, finding: &Finding, folded: &Folded) -> bool {
         let tenant = &finding.cause.tenant;
-        match finding.rule.as_str() {
-            CAMPAIGN => is_about_hosts(&finding.cause.subject) && !self.is_campaign(finding),
-            INCIDENT => !folded.homes.is_empty() && self.incident_links(finding).nth(1).is_none(),
+        match RuleName::find(&finding.rule) {
+            Some(RuleName::Campaign) => {
+                is_about_hosts(&finding.cause.subject) && !self.is_campaign(finding)
+            }
+            Some(RuleName::Incident) => {
+                !folded.homes.is_empty() && self.incident_links(finding).nth(1).is_none()
+            }
             _ if finding.cause.kind == "same-identity" => finding.devices.iter().any(|id| {
                 let row = self.device(tenant, *id);
                 let now = row.map(|row| self.judge_identity(row));
@@ -154,7 +159,7 @@ impl State {
         self.replace_copies(finding.clone(), folded);
         let mut kept = Vec::new();
         for (home, devices) in by_home {
-            let moved = AlertKey::new(&key.rule, Some(home), &words);
+            let moved = AlertKey { site: Some(home), key: words.clone(), ..key.clone() };
             let devices = Vec::from_iter(devices.into_iter().map(|id| folded.original(id)));
             let Some(finding) = self.finding(tenant, id).filter(|_| moved != key).cloned() else {
                 continue;

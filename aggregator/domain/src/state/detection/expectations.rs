@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::ops::Bound::Included;
 
 use wardmesh_common::id::{DeviceId, FindingId, SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::alerts::{Alert, Endpoint, Facts};
@@ -116,7 +117,7 @@ fn name(end: Endpoint) -> Option<String> {
 
 /// The services of a sweep, or else the other end. Empty for an act on a whole network.
 fn targets(rule: &str, facts: &Facts) -> Vec<String> {
-    match facts.transport.filter(|_| rule == "host-scan") {
+    match facts.transport.filter(|_| rule == RuleName::HostScan) {
         Some(transport) if facts.ports.is_empty() => vec![transport.to_string()],
         Some(transport) => facts.ports.iter().map(|port| format!("{transport} {port}")).collect(),
         None => vec![facts.peer.and_then(name).unwrap_or_default()],

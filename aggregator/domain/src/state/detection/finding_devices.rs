@@ -6,10 +6,10 @@ use std::ops::Bound::{Included, Unbounded};
 use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, FindingId, SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::findings::{Finding, Severity};
-use crate::correlate::INCIDENT;
 use crate::correlate::has_parts;
 use crate::state::storage::record::{record, words};
 use crate::state::storage::table::{Entity, Removable};
@@ -229,7 +229,8 @@ impl State {
         let resolved = resolved.filter(|through| *through < finding.last_seen);
         let members = self.members_of(&part, Role::Affected).into_iter();
         let open = members.filter(|(_, one)| Some(one.last_seen) > resolved).map(|(id, _)| id);
-        let steps = if part.rule == INCIDENT { self.campaign_parts(&part) } else { Vec::new() };
+        let steps =
+            if part.rule == RuleName::Incident { self.campaign_parts(&part) } else { Vec::new() };
         let entered = steps.iter().flat_map(|step| self.entered_by(step));
         Vec::from_iter(BTreeSet::from_iter(open.chain(entered)))
     }

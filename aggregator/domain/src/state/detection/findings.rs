@@ -207,7 +207,8 @@ impl Finding {
     /// An open finding without id.
     pub(super) fn of(cause: Cause, verdict: Verdict, now: Timestamp) -> Self {
         let Verdict { title, sites, devices, count, last_seen, evidence, detail, .. } = verdict;
-        let blank = Self::blank(cause, verdict.rule, verdict.severity, verdict.first_seen, now);
+        let blank =
+            Self::blank(cause, verdict.rule.as_str(), verdict.severity, verdict.first_seen, now);
         Self { title, sites, devices, count, last_seen, evidence, detail, ..blank }
     }
 

@@ -1,6 +1,8 @@
 //! The kinds of first-seen destinations and TLS clients, and their limit. Every apply version uses them.
 
-use crate::state::storage::record::words;
+use wardmesh_common::rule::RuleName;
+
+use crate::state::storage::record::coded;
 
 /// First times that are remembered, of all tenants; beyond it nothing is told, rather than the same twice.
 pub(crate) const FIRSTS_MAX: usize = 131_072;
@@ -16,8 +18,17 @@ pub enum Met {
     SitePeer,
 }
 
-words!(Met {
-    Peer => "new-outside-peer",
-    Client => "new-tls-client",
-    SitePeer => "new-site-peer",
-});
+coded!(Met);
+
+impl Met {
+    /// In the order of their encoding.
+    pub const ALL: &'static [Self] = &[Self::Peer, Self::Client, Self::SitePeer];
+
+    pub const fn rule(self) -> RuleName {
+        match self {
+            Self::Peer => RuleName::NewOutsidePeer,
+            Self::Client => RuleName::NewTlsClient,
+            Self::SitePeer => RuleName::NewSitePeer,
+        }
+    }
+}

@@ -1,10 +1,10 @@
 //! The title of an incident: its gravest step, or at apply version 4 its first steps.
 
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::expectations::TARGET;
 use super::findings::Finding;
-use super::intrusions::SILENT;
 use super::steps::Action;
 use crate::correlate::catalogue;
 use crate::correlate::titles::counted;
@@ -53,8 +53,10 @@ impl State {
         if let Some(target) = self.step_target(step).filter(|_| action.has_target) {
             title.extend([" ", &target]);
         }
-        if let Some(silence) =
-            parts.iter().find(|part| part.rule == SILENT).and_then(|part| Action::of(part))
+        if let Some(silence) = parts
+            .iter()
+            .find(|part| part.rule == RuleName::DevicesSilent)
+            .and_then(|part| Action::of(part))
         {
             title.extend([ACTOR_SEPARATOR, silence.words]);
         }

@@ -2,6 +2,7 @@
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::indicator::Indicator;
+use wardmesh_common::rule::RuleName;
 
 use super::context::Share;
 use super::finding_devices::Member;
@@ -9,7 +10,7 @@ use super::findings::{Cause, Finding, Severity};
 use super::indicator_terms::{NOT_COMPARED, THREAT, Terms};
 use super::suppressions::Scope;
 use super::v1::hunts::{self, Hit};
-use crate::correlate::{CAMPAIGN, INDICATOR_SEEN, REFERENCES_MAX, Spell, titles};
+use crate::correlate::{REFERENCES_MAX, Spell, titles};
 use crate::state::storage::record::record;
 use crate::state::{Entry, Feature, State};
 
@@ -151,7 +152,7 @@ impl State {
     pub(super) fn withdraw_indicator(&mut self, tenant: &TenantId, feed: &str, indicator: &str) {
         let cause = Cause {
             tenant: tenant.clone(),
-            kind: INDICATOR_SEEN.to_owned(),
+            kind: RuleName::IndicatorSeen.to_string(),
             subject: indicator.to_owned(),
         };
         let own = self.finding_by_cause(&cause).filter(|one| {
@@ -179,7 +180,7 @@ impl State {
         let Some(Match { hit: first, terms }) = gravest else { return };
         let cause = Cause {
             tenant: tenant.clone(),
-            kind: INDICATOR_SEEN.to_owned(),
+            kind: RuleName::IndicatorSeen.to_string(),
             subject: first.indicator.clone(),
         };
         let mut context = self.draft_context(&cause);
@@ -192,7 +193,13 @@ impl State {
         let newcomers = self.newcomers(known.as_ref(), &devices);
         context.device_count = context.device_count.saturating_add(newcomers.len() as u32);
         let mut next = known.unwrap_or_else(|| {
-            Finding::blank(cause, INDICATOR_SEEN, Severity::High, first.period.from, entry.at)
+            Finding::blank(
+                cause,
+                RuleName::IndicatorSeen.as_str(),
+                Severity::High,
+                first.period.from,
+                entry.at,
+            )
         });
         if self.has(Feature::IndicatorTerms) {
             rate(&mut next, terms, feed, context.device_count);
@@ -256,9 +263,9 @@ impl State {
 
     /// Whether a scope excuses an indicator everywhere, and the finding is that indicator's campaign.
     pub(super) fn excuses_indicator_of(&self, scope: &Scope, finding: &Finding) -> bool {
-        finding.rule == CAMPAIGN
+        finding.rule == RuleName::Campaign
             && self.has(Feature::WidespreadIndicators)
-            && matches!(scope, Scope { rule: Some(rule), subject: Some(subject), site: None, device: None } if rule == INDICATOR_SEEN && *subject == finding.cause.subject)
+            && matches!(scope, Scope { rule: Some(rule), subject: Some(subject), site: None, device: None } if *rule == RuleName::IndicatorSeen && *subject == finding.cause.subject)
     }
 
     fn is_widespread(&self, finding: &Finding, matched: u64) -> bool {

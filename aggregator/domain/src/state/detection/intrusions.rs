@@ -5,6 +5,7 @@ use std::ops::Bound::Included;
 use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, FindingId, MintedId, TenantId};
+use wardmesh_common::rule::RuleName;
 
 use super::alerts::Endpoint;
 use super::changes::{Changed, FindingChange, Transition};
@@ -14,7 +15,7 @@ use super::findings::{Cause, Finding, Severity, Status};
 use super::incident_title::began;
 use super::steps::ROUTINE;
 use crate::correlate::titles::{counted, site_list};
-use crate::correlate::{DEVICES_MAX, INCIDENT, catalogue};
+use crate::correlate::{DEVICES_MAX, catalogue};
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Removable};
 use crate::state::{Entry, Feature, State};
@@ -27,9 +28,6 @@ pub(super) const READ_MAX: usize = 4_096;
 
 /// Further findings stay on their own.
 pub(super) const PARTS_MAX: usize = 256;
-
-pub(super) const SILENT: &str = "devices-silent";
-pub(super) const SESSION: &str = "remote-administration";
 
 /// One direction of the link between an incident and one of its findings.
 #[derive(Clone, Debug)]
@@ -59,7 +57,7 @@ pub(super) fn is_attack(rule: &str) -> bool {
 
 /// Whether a finding can link the findings of different hosts.
 pub(super) fn is_link(finding: &Finding) -> bool {
-    finding.severity > Severity::Low || finding.rule == SESSION
+    finding.severity > Severity::Low || finding.rule == RuleName::RemoteAdministration
 }
 
 pub(super) fn are_close(one: &Finding, other: &Finding) -> bool {
@@ -81,7 +79,7 @@ impl State {
     pub fn incident_of(&self, finding: &Finding) -> Option<&Finding> {
         self.finding(
             &finding.cause.tenant,
-            self.incident_links(finding).next().filter(|_| finding.rule != INCIDENT)?,
+            self.incident_links(finding).next().filter(|_| finding.rule != RuleName::Incident)?,
         )
     }
 
@@ -183,7 +181,7 @@ impl State {
             .for_each(|merged| self.resolve_cause(&merged.cause, &format!("merged into {id}")));
         // An impact on care is announced even if the incident was critical before.
         if !is_escalated
-            && joining.iter().any(|one| one.rule == SILENT)
+            && joining.iter().any(|one| one.rule == RuleName::DevicesSilent)
             && let Some(incident) = self.finding(tenant, id)
         {
             let change = FindingChange::of(incident, Transition::Escalated);
@@ -206,13 +204,18 @@ impl State {
         }
         let cause = Cause {
             tenant: first.cause.tenant.clone(),
-            kind: INCIDENT.to_owned(),
-            subject: format!("{INCIDENT} {}.{}", entry.index, self.tables.incident_links.len()),
+            kind: RuleName::Incident.to_string(),
+            subject: format!(
+                "{} {}.{}",
+                RuleName::Incident,
+                entry.index,
+                self.tables.incident_links.len()
+            ),
         };
         let severity = parts.iter().map(|one| one.severity).fold(least, Ord::max);
         let mut next = Finding::blank(
             known.map_or(cause, |known| known.cause.clone()),
-            INCIDENT,
+            RuleName::Incident.as_str(),
             severity,
             first.first_seen,
             entry.at,

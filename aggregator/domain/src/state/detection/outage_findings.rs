@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::findings::{Cause, Finding, Status};
@@ -197,7 +198,9 @@ impl State {
 
     fn observe_sensor(&self, sensor: &Sensor, is_site_wide: bool) -> Vec<Observation> {
         let mut verdicts = self.judged(&sensor.tenant, &Subject::Sensor(watch(sensor)));
-        verdicts.retain(|(_, verdict)| matches!(verdict.rule, "sensor-silent" | "sensor-blind"));
+        verdicts.retain(|(_, verdict)| {
+            matches!(verdict.rule, RuleName::SensorSilent | RuleName::SensorBlind)
+        });
         // A blind sensor that falls silent is still in the same outage.
         let is_reported = verdicts.iter().any(|(cause, verdict)| {
             !verdict.over

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use wardmesh_common::id::{SensorId, SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::tls::authority::LIFE;
 
@@ -131,10 +132,10 @@ impl State {
             .sensors(tenant)
             .filter(|sensor| sensor.site == *site && sensor.revoked_at.is_some());
         for id in revoked.map(|sensor| sensor.id).collect::<Vec<_>>() {
-            for rule in ["sensor-silent", "sensor-blind", "certificate-ends"] {
+            for rule in [RuleName::SensorSilent, RuleName::SensorBlind, RuleName::CertificateEnds] {
                 let cause = Cause {
                     tenant: tenant.clone(),
-                    kind: rule.to_owned(),
+                    kind: rule.to_string(),
                     subject: id.to_string(),
                 };
                 self.resolve_cause(&cause, "the sensor was revoked");

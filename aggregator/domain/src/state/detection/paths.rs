@@ -9,21 +9,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use wardmesh_common::id::DeviceId;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::expectations::TARGET;
 use super::finding_devices::Role;
 use super::findings::{Finding, Severity};
 use super::incident_title::began;
-use super::intrusions::{PARTS_MAX, READ_MAX, SESSION, SILENT, are_close, is_attack};
+use super::intrusions::{PARTS_MAX, READ_MAX, are_close, is_attack};
 use super::steps::HARM;
 use crate::correlate::catalogue::{self, Tactic};
 use crate::state::{SensorTotals, State};
 
 const PAGING_WEIGHT: u8 = 2;
-
-const BEACON: &str = "beacon";
-const REMOTE_ACCESS: &str = "unapproved-remote-access";
 
 /// A new host calls its vendor from the start, so a beacon that begins within this time has no weight.
 const NEW_HOST_FOR: Duration = Duration::from_hours(24);
@@ -48,7 +46,7 @@ impl State {
         {
             (Some(_), Severity::High | Severity::Critical) => PAGING_WEIGHT,
             (Some(rule), Severity::Medium) if rule.has_weight => {
-                u8::from(finding.rule != BEACON || !is_new_hosts_call())
+                u8::from(finding.rule != RuleName::Beacon || !is_new_hosts_call())
             }
             _ => 0,
         }
@@ -75,13 +73,13 @@ impl State {
 
     /// The hosts on whose paths a finding lies: its actors, or the devices that fell silent and their server.
     fn hosts_of(&self, finding: &Finding) -> impl Iterator<Item = DeviceId> {
-        let (listed, further) = match finding.rule.as_str() {
-            SILENT => (
+        let (listed, further) = match RuleName::find(&finding.rule) {
+            Some(RuleName::DevicesSilent) => (
                 &finding.devices[..],
                 self.context_of(finding).and_then(|one| one.facts.peer?.device),
             ),
             // It lists the medical devices, also where another host opened the session.
-            REMOTE_ACCESS => (&[][..], self.actor_of(finding)),
+            Some(RuleName::UnapprovedRemoteAccess) => (&[][..], self.actor_of(finding)),
             _ => (&finding.devices[..], None),
         };
         listed.iter().copied().chain(further)
@@ -89,7 +87,8 @@ impl State {
 
     /// The hosts on which a finding's host opened a session or ran code.
     fn entered(&self, finding: &Finding) -> impl Iterator<Item = DeviceId> {
-        let reached = (finding.rule == SESSION).then(|| self.members_of(finding, Role::Reached));
+        let reached = (finding.rule == RuleName::RemoteAdministration)
+            .then(|| self.members_of(finding, Role::Reached));
         reached.into_iter().flatten().filter(|(_, one)| one.answered).map(|(id, _)| id)
     }
 
@@ -133,7 +132,11 @@ impl State {
                     && (next == 0 || !self.is_another_intruders(one, &hosts))
             });
             let own = Vec::from_iter(own);
-            if next == 0 && own.iter().all(|one| one.rule == SILENT || self.weight(one) == 0) {
+            if next == 0
+                && own
+                    .iter()
+                    .all(|one| one.rule == RuleName::DevicesSilent || self.weight(one) == 0)
+            {
                 break;
             }
             for step in own {
@@ -149,10 +152,10 @@ impl State {
     /// Whether a step put the host of a later one on its path.
     fn leads_to(&self, step: &Finding, later: &Finding) -> bool {
         let is_about = |id| self.hosts_of(later).any(|own| self.whole_of(own) == id);
-        let is_entry = match later.rule == SILENT {
+        let is_entry = match later.rule == RuleName::DevicesSilent {
             true => self.actor_of(step).into_iter().chain(self.entered(step)).any(is_about),
             false => {
-                step.rule == SESSION
+                step.rule == RuleName::RemoteAdministration
                     && self.actor_of(later).is_some_and(|id| self.has_reached(step, id))
             }
         };
@@ -183,7 +186,8 @@ impl State {
             }
         }
         if self.grade_path(&path).is_some() {
-            let is_call = |one: &&Finding| one.rule == BEACON && one.severity > Severity::Low;
+            let is_call =
+                |one: &&Finding| one.rule == RuleName::Beacon && one.severity > Severity::Low;
             let calls = path.iter().copied().filter(is_call);
             let servers = BTreeSet::from_iter(calls.filter_map(|one| one.detail.get(TARGET)));
             let others = near.iter().copied().filter(is_call).filter(|one| {
@@ -231,8 +235,9 @@ impl State {
             }
             // Further steps change nothing.
             if stages.len() > 1 {
-                let is_harm =
-                    |step: &Finding| step.rule == SILENT || step.detail.contains_key(HARM);
+                let is_harm = |step: &Finding| {
+                    step.rule == RuleName::DevicesSilent || step.detail.contains_key(HARM)
+                };
                 let has_harm = weighed.iter().any(|(_, step)| is_harm(step));
                 return Some(if has_harm { Severity::Critical } else { Severity::High });
             }

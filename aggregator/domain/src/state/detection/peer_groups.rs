@@ -3,6 +3,7 @@
 //! Each sweep of `deviations` counts them afresh, and they are evaluated at its end.
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use crate::correlate::{Conduct, Kin, Subject};
@@ -180,7 +181,7 @@ impl State {
             return;
         }
         let evidence = known.unwrap_or_default();
-        self.note_deviation(&tenant, "new-model", &site, device, (at, what), evidence);
+        self.note_deviation(&tenant, RuleName::NewModel, &site, device, (at, what), evidence);
     }
 
     /// Judges all kinds at the end of a round, and begins to count anew.

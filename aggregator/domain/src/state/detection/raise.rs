@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use wardmesh_common::id::{FindingId, NodeId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::findings::{Cause, Finding, Severity, Status};
 use crate::correlate::{
-    CAMPAIGN, DEVICES_MAX, Named, NodeClock, Outage, RULES, Stay, Stays, Subject, Verdict, Watch,
+    DEVICES_MAX, Named, NodeClock, Outage, RULES, Stay, Stays, Subject, Verdict, Watch,
     is_about_each, is_noticed, titles,
 };
 use crate::state::inventory::devices::{Address, Device};
@@ -100,8 +101,9 @@ impl State {
                     .iter()
                     .any(|other| has_own_address(one, other) && has_own_address(other, one))
             });
-            verdicts
-                .retain(|(_, one)| has_two_at_once || has_moved && one.rule == "identity-moved");
+            verdicts.retain(|(_, one)| {
+                has_two_at_once || has_moved && one.rule == RuleName::IdentityMoved
+            });
         }
         if self.has(Feature::OneNetwork) && !verdicts.is_empty() && self.is_passed_on(device) {
             verdicts.clear();
@@ -193,7 +195,7 @@ impl State {
             return Some(id);
         };
         let id = known.id;
-        if next.rule == CAMPAIGN && next.last_seen < known.last_seen {
+        if next.rule == RuleName::Campaign && next.last_seen < known.last_seen {
             // An old one, of which more is remembered than of the latest.
             return Some(id);
         }
@@ -251,7 +253,7 @@ pub(super) fn succeeded(
 fn reopens(known: &Finding, next: &Finding, has_newcomer: bool) -> bool {
     let graver = next.severity > known.severity;
     let elsewhere = next.sites.iter().any(|site| !known.sites.contains(site));
-    let is_campaign = next.rule == CAMPAIGN;
+    let is_campaign = next.rule == RuleName::Campaign;
     // A campaign's finding tells of the latest one, whose numbers begin anew.
     let again =
         if is_campaign { next.last_seen > known.last_seen } else { next.count > known.count };

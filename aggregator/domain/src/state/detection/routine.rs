@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 
 use wardmesh_common::net::{MacAddress, Transport};
+use wardmesh_common::rule::RuleName;
 
 use super::alerts::Alert;
 use super::findings::{Cause, Finding, Severity};
 use super::learning::ADMINISTRATION_PORTS;
 use super::suppressions::Scope;
-use crate::correlate::{CAMPAIGN, CAMPAIGN_SITES_MIN, Verdict, catalogue};
+use crate::correlate::{CAMPAIGN_SITES_MIN, Verdict, catalogue};
 use crate::state::State;
 use crate::state::inventory::devices::Device;
 
@@ -92,7 +93,7 @@ impl State {
     pub(super) fn dissolves_campaign(&self, scope: &Scope, finding: &Finding) -> bool {
         let is_source =
             |wanted| finding.devices.iter().any(|id| self.whole_of(*id) == self.whole_of(wanted));
-        let covers_source = finding.rule == CAMPAIGN
+        let covers_source = finding.rule == RuleName::Campaign
             && !self.is_v1()
             && scope.device.is_some_and(is_source)
             && scope.rule.as_ref().is_none_or(|rule| *rule == finding.cause.subject);
@@ -121,9 +122,10 @@ impl State {
             }
             _ => return verdicts,
         };
-        for (_, verdict) in verdicts.iter_mut().filter(|(_, one)| one.rule == "identity-concurrent")
+        for (_, verdict) in
+            verdicts.iter_mut().filter(|(_, one)| one.rule == RuleName::IdentityConcurrent)
         {
-            (verdict.rule, verdict.severity) = ("identity-vendor-duplicate", Severity::Low);
+            (verdict.rule, verdict.severity) = (RuleName::IdentityVendorDuplicate, Severity::Low);
             verdict.title = format!("{mac} is shared by {owner} at several sites");
             verdict.detail.insert(ROUTINE.to_owned(), format!("an address of {owner}"));
         }

@@ -1,6 +1,7 @@
 //! Destinations of the change feed, and how far each has been served. Rows name secret files and hold no secrets.
 
 use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::alerts::AlertKey;
@@ -180,7 +181,7 @@ impl Sink {
     }
 
     pub fn alert_key(name: &str) -> AlertKey {
-        AlertKey::new("sink-failing", None, name)
+        AlertKey::new(RuleName::SinkFailing, None, name)
     }
 }
 

@@ -3,14 +3,13 @@
 use std::borrow::Cow;
 
 use wardmesh_common::id::SiteId;
+use wardmesh_common::rule::RuleName;
 
 use super::context::Share;
 use super::findings::{Cause, Finding};
 use super::indicator_hits;
 use crate::correlate::titles::{counted, site_list};
-use crate::correlate::{
-    CAMPAIGN, DEVICES_MAX, INCIDENT, INDICATOR_SEEN, NOTICED, REFERENCES_MAX, Spell,
-};
+use crate::correlate::{DEVICES_MAX, NOTICED, REFERENCES_MAX, Spell};
 use crate::state::State;
 
 /// Ends the subject of an act's part at a site that it only reached.
@@ -99,7 +98,7 @@ impl State {
         part.evidence.sort_unstable();
         let is_visible = |key: &str| match key.strip_prefix("at.") {
             Some(name) => part.sites.iter().any(|site| site.as_str() == name),
-            None => part.rule == INDICATOR_SEEN || matches!(key, "kind" | "technique"),
+            None => part.rule == RuleName::IndicatorSeen || matches!(key, "kind" | "technique"),
         };
         let detail = whole.detail.clone().into_iter();
         part.detail = detail.filter(|(key, _)| is_visible(key)).collect();
@@ -123,14 +122,14 @@ impl State {
 
 fn title(part: &Finding, devices: usize) -> String {
     let (about, sites) = (&part.cause.subject, site_list(&part.sites));
-    match part.rule.as_str() {
-        CAMPAIGN => format!("{about} at {sites} is part of a campaign"),
-        INCIDENT => format!("Findings at {sites} are part of an incident"),
-        INDICATOR_SEEN => indicator_hits::title(part, devices),
-        "unlike-its-kind" => {
+    match RuleName::find(&part.rule) {
+        Some(RuleName::Campaign) => format!("{about} at {sites} is part of a campaign"),
+        Some(RuleName::Incident) => format!("Findings at {sites} are part of an incident"),
+        Some(RuleName::IndicatorSeen) => indicator_hits::title(part, devices),
+        Some(RuleName::UnlikeItsKind) => {
             format!("{} at {sites} among {about} devices", counted(devices, "outlier"))
         }
-        "identity-moved" => format!("{about} has moved to or from {sites}"),
+        Some(RuleName::IdentityMoved) => format!("{about} has moved to or from {sites}"),
         _ => format!("{about} at {sites} is not a unique identity"),
     }
 }

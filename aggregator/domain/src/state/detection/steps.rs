@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 
 use wardmesh_common::id::DeviceId;
+use wardmesh_common::rule::RuleName;
 
 use super::finding_devices::Role;
 use super::findings::{Finding, Severity};
 use super::incident_title::began;
-use super::intrusions::SESSION;
 pub use super::routine::ROUTINE;
 use crate::correlate::catalogue::{self, Tactic};
 use crate::state::{Feature, State};
@@ -101,7 +101,7 @@ impl State {
 
     /// The hosts on which a step gave an intruder a session or ran commands.
     pub fn entered_by(&self, step: &Finding) -> Vec<DeviceId> {
-        if step.rule != SESSION
+        if step.rule != RuleName::RemoteAdministration
             || step.severity < least_unexplained(step)
             || !self.status_of(step).is_pending()
         {

@@ -1,6 +1,7 @@
 //! Raises `capacity-low` for each bounded table that is nearly full.
 
 use wardmesh_common::id::TenantId;
+use wardmesh_common::rule::RuleName;
 
 use super::alerts::{Alert, AlertKey};
 use super::capacity::INFORMATIONAL_MAX;
@@ -24,8 +25,6 @@ use crate::state::vulnerabilities::recalls::RECALLS_MAX;
 use crate::state::vulnerabilities::records::RECORDS_MAX;
 use crate::state::vulnerabilities::sboms::SBOMS_MAX;
 use crate::state::{NAMELESS_MAX, State};
-
-const RULE: &str = "capacity-low";
 
 /// The percentages at which the finding is raised and resolved.
 const RAISED_AT: usize = 90;
@@ -126,7 +125,7 @@ impl State {
         let tenant = TenantId::default_tenant();
         for usage in self.usage() {
             let Usage { name, used, limit } = usage;
-            let key = AlertKey::new(RULE, None, name);
+            let key = AlertKey::new(RuleName::CapacityLow, None, name);
             let known = self.finding_of(&tenant, &key).filter(|one| one.status != Status::Resolved);
             if usage.is_low() {
                 let title =

@@ -20,9 +20,6 @@ use crate::state::storage::table::{Entity, Table};
 
 mod built_in;
 
-#[cfg(test)]
-pub(crate) use built_in::registrants;
-
 /// Blocks of one command.
 pub const BLOCKS_PER_COMMAND_MAX: usize = 4_096;
 

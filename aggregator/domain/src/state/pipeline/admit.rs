@@ -1,6 +1,7 @@
 //! Adds rows to the device table, within its size limits.
 
 use wardmesh_common::id::DeviceId;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::observe::Step;
@@ -45,7 +46,9 @@ impl State {
 
     fn report_full(&mut self, step: &Step<'_, '_>) {
         let (place, evidence) = (step.place, step.entry.reference());
-        if let Some(alert) = Alert::catalogued("inventory-full", place.site, step.at, evidence) {
+        if let Some(alert) =
+            Alert::catalogued(RuleName::InventoryFull, place.site, step.at, evidence)
+        {
             self.alert(place.tenant, alert);
         }
     }

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use wardmesh_common::net::MacAddress;
+use wardmesh_common::rule::RuleName;
 
 use super::observe::Step;
 use super::run::usable;
@@ -106,8 +107,11 @@ impl State {
             .filter(|device| device.category() == Some(Category::Medical))
             .map(|device| device.id)
         {
-            let key =
-                AlertKey::new("medical-device-polled", Some(site.clone()), &target.to_string());
+            let key = AlertKey::new(
+                RuleName::MedicalDevicePolled,
+                Some(site.clone()),
+                &target.to_string(),
+            );
             let mut alert = Alert::new(
                 key,
                 Severity::High,

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use std::str::FromStr;
 
 use wardmesh_common::net::MacAddress;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 use super::attribute::CONCURRENT;
@@ -95,7 +96,7 @@ impl State {
     pub(super) fn authorising_role(
         &self,
         step: &Step<'_, '_>,
-        rule: &str,
+        rule: RuleName,
         device: Option<&Device>,
     ) -> Option<(HostRole, String)> {
         let latest = || {
@@ -108,27 +109,27 @@ impl State {
         };
         let (sender, peer) = (step.party.ip, step.peer().ip);
         let (roles, hosts): (&[HostRole], _) = match rule {
-            "host-scan" if self.has_external_targets(step) => {
+            RuleName::HostScan if self.has_external_targets(step) => {
                 (&[Scanner, Monitoring, Proxy], vec![sender])
             }
-            "host-scan" => (&[Scanner, Monitoring, Administration], vec![sender]),
-            "cleartext-credentials" => (&[Scanner, Monitoring], vec![sender]),
-            "port-scan" => (&[Scanner, Administration], vec![sender]),
-            "arp-scan" => (
+            RuleName::HostScan => (&[Scanner, Monitoring, Administration], vec![sender]),
+            RuleName::CleartextCredentials => (&[Scanner, Monitoring], vec![sender]),
+            RuleName::PortScan => (&[Scanner, Administration], vec![sender]),
+            RuleName::ArpScan => (
                 &[Scanner, Monitoring, Router, Administration],
                 vec![step.attribute("signal.address").next().or_else(latest)],
             ),
-            "dicom-title-sweep" | "suricata-alert" => (&[Scanner], vec![sender]),
-            "dicom-refusals" => (&[Scanner, Monitoring], vec![peer]),
-            "second-dhcp-server" => {
+            RuleName::DicomTitleSweep | RuleName::SuricataAlert => (&[Scanner], vec![sender]),
+            RuleName::DicomRefusals => (&[Scanner, Monitoring], vec![peer]),
+            RuleName::SecondDhcpServer => {
                 (&[DhcpServer], vec![step.attribute("dhcp.server").next().or(sender)])
             }
-            "second-router" => (&[Router], vec![sender]),
-            "pump-server-changed" if step.run.scanners.contains(sender) => {
+            RuleName::SecondRouter => (&[Router], vec![sender]),
+            RuleName::PumpServerChanged if step.run.scanners.contains(sender) => {
                 (&[Scanner], vec![sender])
             }
-            "pump-server-changed" => (&[PumpServer], vec![peer]),
-            "other-dns-servers" => {
+            RuleName::PumpServerChanged => (&[PumpServer], vec![peer]),
+            RuleName::OtherDnsServers => {
                 (&[DnsServer], new_resolvers(step).into_iter().map(Some).collect())
             }
             _ => return None,
@@ -146,11 +147,11 @@ impl State {
     pub(super) fn routine_cause(
         &self,
         step: &Step<'_, '_>,
-        rule: &str,
+        rule: RuleName,
         device: &Device,
     ) -> Option<&'static str> {
         match rule {
-            "arp-scan" => {
+            RuleName::ArpScan => {
                 let is_conventional = |ip: std::net::Ipv4Addr| matches!(ip.octets(), [.., 1 | 254]);
                 let looks_like_one = step.answered() >= KNOWN_ANSWERED_MIN
                     && step.attribute("signal.address").any(is_conventional);
@@ -158,23 +159,23 @@ impl State {
                 (device.is_gateway() || looks_like_one || is_standby)
                     .then_some("a gateway refreshes its ARP cache")
             }
-            "host-scan" if self.is_monitoring(step, device, step.answered()) => {
+            RuleName::HostScan if self.is_monitoring(step, device, step.answered()) => {
                 Some("a known server polls monitoring agents")
             }
-            "host-scan" => (self.is_v3_or_later()
+            RuleName::HostScan => (self.is_v3_or_later()
                 && self.is_polling(step, device, step.answered()))
             .then_some("a server polls hosts that answer"),
-            "second-dhcp-server" => {
+            RuleName::SecondDhcpServer => {
                 let is_controller = device.value(Field::Class) == Some("domain-controller");
                 (self.has(Feature::WeighedHarm)
                     && is_controller
                     && self.is_long_known(step, device))
                 .then_some("a known domain controller stands in for the DHCP server")
             }
-            "second-router" => {
+            RuleName::SecondRouter => {
                 device.mac().is_some_and(is_virtual).then_some("a virtual router of a cluster")
             }
-            "address-conflict" => self.handover_cause(step, device),
+            RuleName::AddressConflict => self.handover_cause(step, device),
             _ => None,
         }
     }

@@ -4,6 +4,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use wardmesh_common::event::Party;
 use wardmesh_common::id::DeviceId;
+use wardmesh_common::rule::RuleName;
 
 use super::observe::Step;
 use super::signals::is_medical_device;
@@ -20,7 +21,7 @@ impl State {
     pub(super) fn report_signal(
         &mut self,
         step: &Step<'_, '_>,
-        rule: &str,
+        rule: RuleName,
         device: Option<DeviceId>,
     ) {
         if let Some(alert) = self.signal_alert(step, rule, device) {
@@ -38,7 +39,7 @@ impl State {
     pub(super) fn signal_alert(
         &self,
         step: &Step<'_, '_>,
-        rule: &str,
+        rule: RuleName,
         device: Option<DeviceId>,
     ) -> Option<Alert> {
         let sight = step.sight();
@@ -76,7 +77,7 @@ impl State {
                 row.is_some_and(|row| is_medical_device(row) || row.is_presumed_equipment()),
             );
         }
-        if catalogue::find(rule)?.is_per_source() {
+        if catalogue::find(rule.as_str())?.is_per_source() {
             alert.targets.extend(peer.ip.map(|ip| (ip, false)));
         } else {
             // This rule's findings are not per source, so the protocol, port and peer go into a

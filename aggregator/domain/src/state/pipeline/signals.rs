@@ -2,6 +2,7 @@
 //! internal.
 
 use wardmesh_common::id::DeviceId;
+use wardmesh_common::rule::RuleName;
 
 use super::explain::new_resolvers;
 use super::observe::Step;
@@ -15,9 +16,6 @@ use crate::state::inventory::devices::Device;
 use crate::state::inventory::evidence::Field;
 use crate::state::inventory::profile::Category;
 use crate::state::{Feature, State};
-
-const CLINICAL_DATA: &str = "clinical-data-in-clear";
-const REFUSALS: &str = "dicom-refusals";
 
 /// Protocols whose messages carry patient data.
 const CLINICAL: [&str; 4] = ["astm", "dicom", "hl7", "poct1a"];
@@ -33,7 +31,7 @@ pub(super) fn is_medical_device(device: &Device) -> bool {
 impl State {
     pub(super) fn evaluate_signal(&mut self, step: &mut Step<'_, '_>, sender: Option<DeviceId>) {
         let name = step.run.words.first(step.event, Word::Signal);
-        let name = name.filter(|name| is_noticed(name) || *name == "arp-poisoning");
+        let name = name.filter(|name| is_noticed(name) || *name == RuleName::ArpPoisoning);
         let Some(rule) =
             name.and_then(catalogue::find).filter(|rule| !self.is_void(step, rule.name))
         else {
@@ -43,15 +41,18 @@ impl State {
         let device = match rule.name {
             // The signal's sender is the refusing server, so the finding is about its peer if that
             // is an internal device.
-            REFUSALS => self.inside_peer(step).or(sender),
-            "suricata-alert" if is_from_outside => self.inside_peer(step),
+            RuleName::DicomRefusals => self.inside_peer(step).or(sender),
+            RuleName::SuricataAlert if is_from_outside => self.inside_peer(step),
             // If the sender has no row, attribute a weakness to the peer. Do not do so for an
             // attack, because the peer is then the victim.
             _ => sender.or_else(|| self.peer_device(step).filter(|_| !rule.is_act())),
         };
         if let Some(mut alert) = self.signal_alert(step, rule.name, device) {
-            self.grade(step, &mut alert, device);
-            if rule.name == REFUSALS && self.is_usual_client(step, &alert) && device != sender {
+            self.grade(step, rule.name, &mut alert, device);
+            if rule.name == RuleName::DicomRefusals
+                && self.is_usual_client(step, &alert)
+                && device != sender
+            {
                 return self.report_refusing_server(step, &alert, sender);
             }
             self.raise_signal(step, alert);
@@ -75,7 +76,9 @@ impl State {
         of_client: &Alert,
         server: Option<DeviceId>,
     ) {
-        let Some(mut alert) = self.signal_alert(step, REFUSALS, server) else { return };
+        let Some(mut alert) = self.signal_alert(step, RuleName::DicomRefusals, server) else {
+            return;
+        };
         let tenant = step.place.tenant;
         if self.excuse_signal(tenant, of_client) || self.excuse_signal(tenant, &alert) {
             return;
@@ -90,14 +93,14 @@ impl State {
     }
 
     /// Whether to discard a signal because the aggregator's context refutes or supersedes it.
-    fn is_void(&self, step: &Step<'_, '_>, rule: &str) -> bool {
+    fn is_void(&self, step: &Step<'_, '_>, rule: RuleName) -> bool {
         match rule {
-            CLINICAL_DATA => true,
-            "host-scan" => {
+            RuleName::ClinicalDataInClear => true,
+            RuleName::HostScan => {
                 step.run.words.parsed(step.event, Word::Answered) >= Some(BROWSING_ANSWERED_MIN)
                     && self.has_external_targets(step)
             }
-            "other-dns-servers" => {
+            RuleName::OtherDnsServers => {
                 step.attribute::<String>("signal.before").next().is_some()
                     && new_resolvers(step).is_empty()
             }
@@ -107,7 +110,13 @@ impl State {
 
     /// Adjusts an alert's severity by Suricata's priority and the kind of device. Marks the alert
     /// as routine if the device's role authorises the activity or the activity has a known cause.
-    fn grade(&mut self, step: &Step<'_, '_>, alert: &mut Alert, device: Option<DeviceId>) {
+    fn grade(
+        &mut self,
+        step: &Step<'_, '_>,
+        rule: RuleName,
+        alert: &mut Alert,
+        device: Option<DeviceId>,
+    ) {
         // Suricata's priority: 1 is the highest.
         alert.severity = match step.attribute::<u8>("alert.severity").next() {
             Some(1) => Severity::High,
@@ -115,23 +124,22 @@ impl State {
             _ => alert.severity,
         };
         let device = device.and_then(|id| self.device(step.place.tenant, id));
-        if alert.key.rule == "arp-scan"
+        if rule == RuleName::ArpScan
             && self.has(Feature::WeighedHarm)
             && device.is_some_and(is_medical_device)
         {
             alert.severity = Severity::High;
         }
-        if let Some((role, id)) = self.authorising_role(step, &alert.key.rule, device) {
+        if let Some((role, id)) = self.authorising_role(step, rule, device) {
             if role != HostRole::Administration {
                 alert.severity = Severity::Informational;
             }
             alert.mark_routine(&format!("authorised as {role}"));
             self.count_exception(step.place.tenant, Applied { id, at: alert.at });
-        } else if let Some(cause) =
-            device.and_then(|device| self.routine_cause(step, &alert.key.rule, device))
+        } else if let Some(cause) = device.and_then(|device| self.routine_cause(step, rule, device))
         {
             alert.mark_routine(cause);
-        } else if alert.key.rule == "host-scan" && self.may_have_unseen_answers(step, device) {
+        } else if rule == RuleName::HostScan && self.may_have_unseen_answers(step, device) {
             alert.mark_routine(ANSWERS_ELSEWHERE);
         } else if alert.detail.contains_key(ROUTINE) || alert.detail.contains_key("part_of") {
             // The sensor has marked the signal as routine, or another signal reports the same
@@ -181,7 +189,7 @@ impl State {
             (true, false) => self.peer_device(step),
             (false, false) | (true, true) => return,
         };
-        self.report_signal(step, CLINICAL_DATA, inside);
+        self.report_signal(step, RuleName::ClinicalDataInClear, inside);
     }
 
     fn peer_device(&self, step: &Step<'_, '_>) -> Option<DeviceId> {

@@ -36,7 +36,7 @@ fn each_registrant_of_a_catalogued_vendor_gives_its_name_and_category() {
         .map(String::as_str)
         .collect();
     let registry: BTreeSet<_> =
-        wardmesh_domain::state::inventory::oui::registrants().map(str::trim).collect();
+        oui_data::OUI_ENTRIES.values().map(|one| one.organization().trim()).collect();
     let row = |registrant: &str| {
         let result = built_in(&format!("oui={registrant}"));
         Some(Row {

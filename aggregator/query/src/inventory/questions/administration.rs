@@ -1,12 +1,8 @@
 //! The question which hosts administer a site. The leader proposes them in one finding when learning ends.
 
-use std::net::IpAddr;
-
-use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_detection::behaviours::administrators::proposed;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::detection::alerts::AlertKey;
-use wardmesh_domain::state::detection::finding_devices::Role;
 use wardmesh_domain::state::detection::settings::HostRole;
 use wardmesh_inventory::summary::DeviceSummary;
 

@@ -5,7 +5,6 @@ use std::collections::HashSet;
 use std::net::IpAddr;
 
 use memchr::memmem::Finder;
-use sha2::{Digest, Sha256};
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::map::Prehashed;
 use wardmesh_inventory::keys::key_of;

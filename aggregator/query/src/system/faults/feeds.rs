@@ -1,6 +1,7 @@
 //! Whether the vulnerability data is fresh. A daily update that fails also becomes a finding, so that it is mailed.
 
 use wardmesh_common::id::TenantId;
+use wardmesh_common::rule::RuleName;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
 use wardmesh_domain::state::detection::findings::Severity;
@@ -26,7 +27,7 @@ impl QueryApi {
         if self.view_of(&system).needs_feature(Feature::FailingFeeds).is_some() {
             return Ok(());
         }
-        let key = AlertKey::new("feeds-failing", None, "feeds");
+        let key = AlertKey::new(RuleName::FeedsFailing, None, "feeds");
         let known = self.backend.state().finding_of(&tenant, &key).cloned();
         let fault = machine.health().faults.into_iter().find(|fault| fault.check == "feeds");
         let mut alerts = Alerts::default();

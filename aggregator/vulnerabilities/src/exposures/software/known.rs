@@ -17,7 +17,7 @@ const ASIDES: &str = "embedded end library life of open operating project rtos s
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Known {
+pub(crate) struct Known {
     pub name: String,
     pub vendor: String,
     pub kind: Kind,
@@ -92,7 +92,7 @@ static INDEX: LazyLock<HashMap<String, &Known>> = LazyLock::new(|| {
     index
 });
 
-pub fn all() -> impl Iterator<Item = &'static Known> {
+pub(crate) fn all() -> impl Iterator<Item = &'static Known> {
     FILE.software.iter()
 }
 
@@ -133,7 +133,7 @@ pub(super) fn of_package(name: &str) -> Option<&'static Known> {
 }
 
 /// The product with a name, unless the vendor is another maker. An empty vendor is any.
-pub fn named(vendor: &str, name: &str) -> Option<&'static Known> {
+pub(crate) fn named(vendor: &str, name: &str) -> Option<&'static Known> {
     let words = texts(name);
     let find = |words: &[String]| {
         let (folded, maker) =
@@ -180,7 +180,7 @@ impl Known {
         !self.models.is_empty()
     }
 
-    pub fn names(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
         [&self.name].into_iter().chain(&self.aliases)
     }
 

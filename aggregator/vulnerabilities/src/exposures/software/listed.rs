@@ -1,8 +1,5 @@
 //! Firmware versions that equipment lists suggest and nothing confirms. Their flaws are at most `likely`.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use wardmesh_domain::state::inventory::source::Source;
 use wardmesh_inventory::cmms::units::ListedVersions;
 

@@ -3,8 +3,8 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
+use wardmesh_common::rule::RuleName;
 use wardmesh_detection::findings::began;
-use wardmesh_domain::correlate::CAMPAIGN;
 use wardmesh_domain::state::detection::findings::Finding;
 
 use crate::query::inventory::connections::{Connection, Search};
@@ -63,7 +63,7 @@ fn link(
 
 impl FindingPackets {
     pub(super) async fn of(api: &Api, asked: &Asked, finding: &Finding) -> Self {
-        let ([site], false) = (finding.own_sites(), finding.rule == CAMPAIGN) else {
+        let ([site], false) = (finding.own_sites(), finding.rule == RuleName::Campaign) else {
             return Self::default();
         };
         let (facts, template) = {

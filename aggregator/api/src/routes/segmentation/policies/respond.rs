@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use wardmesh_common::id::SiteId;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::span;
 use wardmesh_domain::state::detection::findings::Finding;
 use wardmesh_segmentation::allow;
@@ -113,8 +114,8 @@ async fn allow(
         )
     })?;
     let facts = api.view(&asked).offence(&finding).0;
-    let traffic = match finding.rule.as_str() {
-        "policy-interruption" => Traffic::Interrupted(facts),
+    let traffic = match RuleName::find(&finding.rule) {
+        Some(RuleName::PolicyInterruption) => Traffic::Interrupted(facts),
         _ => Traffic::Named(facts),
     };
     let (latest, draft) =

@@ -1,6 +1,7 @@
 //! One finding or campaign: its facts and devices beside the response.
 
 use axum::body::Bytes;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::wording;
 
 use super::incident::Incident;
@@ -21,9 +22,9 @@ pub(in crate::pages) async fn show(page: Page, Path(id): Path<String>) -> Reply 
         Heading::new(short_title(&page, &finding)).parent("Findings", page.link("/findings"));
     let contacts = response::contacts(&page, &finding).await?;
     let mut work = crate::pages::work::offer(&page, "finding", &id).await?;
-    let spread = match finding["rule"].text() {
-        "campaign" => campaigns::spread(&page, &finding).await?,
-        "incident" => {
+    let spread = match RuleName::find(finding["rule"].text()) {
+        Some(RuleName::Campaign) => campaigns::spread(&page, &finding).await?,
+        Some(RuleName::Incident) => {
             let incident = Incident::read(&page, &finding).await;
             html! { div.incident { (incident.picture()) (incident.responses(&std::mem::take(&mut work), &contacts)) } }
         }
@@ -48,7 +49,7 @@ pub(in crate::pages) async fn show(page: Page, Path(id): Path<String>) -> Reply 
         }
     };
     // An incident has its own advice and contacts at the top.
-    let is_incident = finding["rule"] == "incident";
+    let is_incident = finding["rule"] == RuleName::Incident;
     let guide = response::guide(&page, &finding, &guide);
     let guide =
         if is_incident { ui::disclosure("General guide for incidents", guide) } else { guide };
@@ -65,8 +66,8 @@ pub(in crate::pages) async fn show(page: Page, Path(id): Path<String>) -> Reply 
 /// An incident's only site stands below its title.
 fn short_title(page: &Page, finding: &Value) -> String {
     let title = super::title(finding);
-    match (finding["rule"].text(), super::only_site(finding)) {
-        ("incident", site) if !site.is_empty() => {
+    match (RuleName::find(finding["rule"].text()), super::only_site(finding)) {
+        (Some(RuleName::Incident), site) if !site.is_empty() => {
             title.replacen(&format!(" at {} ", page.site_title(site)), " ", 1)
         }
         _ => title,
@@ -189,8 +190,8 @@ pub(super) struct Step<'a> {
 }
 
 pub(super) fn steps(whole: &Value) -> Vec<Step<'_>> {
-    let (list, id, words) = match whole["rule"].text() {
-        "incident" => ("timeline", "finding", "summary"),
+    let (list, id, words) = match RuleName::find(whole["rule"].text()) {
+        Some(RuleName::Incident) => ("timeline", "finding", "summary"),
         _ => ("parts", "id", "display_title"),
     };
     let parts = whole[list].items().iter();
@@ -264,7 +265,7 @@ pub(super) fn device_rows(page: &Page, finding: &Value, table: Table, list: &Val
         td {
             @if device["role"] == "reached" || device["part"] == "reached" {
                 @if device["answered"].flag() { (ui::badge(Tone::High, "Reached and answered")) } @else { (ui::badge(Tone::Neutral, "Reached")) }
-            } @else if device["part"] == "acting" || finding["rule"] == "campaign" || device["device"] == finding["source"]["device"] {
+            } @else if device["part"] == "acting" || finding["rule"] == RuleName::Campaign || device["device"] == finding["source"]["device"] {
                 (ui::badge(Tone::Critical, "Acting"))
             } @else { (ui::badge(Tone::High, "Affected")) }
             small { (page.prose(device["detail"].text())) }

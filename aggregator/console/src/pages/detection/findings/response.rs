@@ -1,5 +1,7 @@
 //! The response to one finding: guide, triage, notes and blocking.
 
+use wardmesh_common::rule::RuleName;
+
 use super::{TRANSITIONS, suppressions};
 use crate::pages::parts;
 use crate::pages::work::owners::Owners;
@@ -48,7 +50,7 @@ pub(super) async fn contacts(page: &Page, finding: &Value) -> Result<Value, Fail
 
 /// An incident's triage form is far down its page.
 pub(super) fn shortcuts(page: &Page, finding: &Value) -> Html {
-    let is_offered = finding["rule"] == "incident"
+    let is_offered = finding["rule"] == RuleName::Incident
         && finding["status"] != "resolved"
         && !finding["read_only"].flag()
         && page.may("PATCH", "/findings/{id}");
@@ -138,8 +140,11 @@ pub(super) fn actions(page: &Page, finding: &Value, choices: &Owners) -> Html {
     let here = Link::console("/findings").join(finding["id"].text());
     let has_peer = finding["source"].is_object()
         || finding["peer"].is_object()
-        || finding["rule"] == "incident";
-    let is_blocked = matches!(finding["rule"].text(), "policy-interruption" | "policy-violated");
+        || finding["rule"] == RuleName::Incident;
+    let is_blocked = matches!(
+        RuleName::find(finding["rule"].text()),
+        Some(RuleName::PolicyInterruption | RuleName::PolicyViolated)
+    );
     html! {
         div #triage { (triage(page, finding, choices)) }
         @if !finding["notes"].items().is_empty() {

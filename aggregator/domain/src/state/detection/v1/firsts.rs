@@ -151,7 +151,7 @@ impl State {
             let (at, evidence) = (first.at, first.evidence);
             self.note_deviation(
                 &first.tenant,
-                first.met.as_str(),
+                first.met.rule(),
                 &first.site,
                 first.device,
                 (at, &first.value),

@@ -2,10 +2,12 @@
 //!
 //! Their findings share an acting host or a destination, or follow from a host that one of them reached.
 
+use wardmesh_common::rule::RuleName;
+
 use self::independence::{Piece, WEAK_WITHIN};
 use super::expectations::TARGET;
 use super::findings::{Finding, Severity};
-use super::intrusions::{READ_MAX, SILENT, are_close, is_link};
+use super::intrusions::{READ_MAX, are_close, is_link};
 use super::steps::{HARM, RELATION};
 use crate::correlate::catalogue;
 use crate::state::{Feature, State};
@@ -17,7 +19,7 @@ const COMPARED_MAX: usize = 128;
 
 /// Whether a finding shows a harmful act on a protected host, or devices that fell silent.
 fn is_harm(finding: &Finding) -> bool {
-    finding.rule == SILENT
+    finding.rule == RuleName::DevicesSilent
         || finding.severity >= Severity::High && finding.detail.contains_key(HARM)
 }
 
@@ -39,7 +41,7 @@ impl State {
         let since = if is_scan { later.first_seen } else { later.last_seen };
         let is_involved =
             |id| is_source(id) || earlier.first_seen <= since && self.has_reached(earlier, id);
-        if later.rule == SILENT {
+        if later.rule == RuleName::DevicesSilent {
             return later
                 .devices
                 .iter()
@@ -175,6 +177,6 @@ impl State {
     fn is_clinical(&self, finding: &Finding, least: Severity) -> bool {
         let counts =
             !self.is_v4_or_later() || finding.severity > Severity::Low && least >= Severity::High;
-        counts && (finding.rule == SILENT || self.has_answer_from_medical(finding))
+        counts && (finding.rule == RuleName::DevicesSilent || self.has_answer_from_medical(finding))
     }
 }

@@ -18,12 +18,6 @@ pub(super) fn registrant(digits: &str) -> Option<&'static str> {
     NAMES.get(start..start + usize::from(length))
 }
 
-/// The registrant of each block.
-#[cfg(test)]
-pub(crate) fn registrants() -> impl Iterator<Item = &'static str> {
-    oui_data::OUI_ENTRIES.values().map(oui_data::OuiData::organization)
-}
-
 #[test]
 fn every_block_has_the_registrant_that_the_releases_looked_up() {
     let released = |digits: &str| {

@@ -1,5 +1,7 @@
 //! The head of a device's summary: whether a patient is at stake, what has happened, what to do, and whom to call.
 
+use wardmesh_common::rule::RuleName;
+
 use crate::pages::detection::findings;
 use crate::prelude::*;
 
@@ -65,7 +67,7 @@ async fn servers(page: &Page, id: &str) -> Result<Vec<Server>, Failure> {
         if all.iter().all(|known| known.id != id) {
             let open = open_findings(page, &id).await?;
             let is_in_incident =
-                open.items().iter().any(|one| one["rule"] == "incident" && !is_probe(one));
+                open.items().iter().any(|one| one["rule"] == RuleName::Incident && !is_probe(one));
             all.push(Server { id, name: row["cells"]["server"][0].plain(), is_in_incident });
         }
     }
@@ -97,7 +99,7 @@ pub(super) async fn show(
     };
     let rank = |one: &&Value| {
         (
-            one["rule"] == "incident",
+            one["rule"] == RuleName::Incident,
             ["high", "critical"].iter().position(|level| one["severity"] == *level),
         )
     };
@@ -272,7 +274,7 @@ impl Head<'_> {
                 }
             } } };
         }
-        let kind = if self.alarm["rule"] == "incident" { "incident" } else { "finding" };
+        let kind = if self.alarm["rule"] == RuleName::Incident { "incident" } else { "finding" };
         html! {
             div.stake-band.alarm.(Tone::of(self.alarm["severity"].text())) {
                 div {
