@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! arguments ─► cli ─► commands ─► api: one client for all of them ─► output
-//!                        └─► local (the demo's processes), simulate (generated captures)
+//!                └─► local: serve, demo and analyze, which run the product
 //! ```
 //!
 //! Data goes to standard output and everything else to standard error. The exit code gives the kind of failure

@@ -1,4 +1,6 @@
-//! A whole mesh on loopback: nodes and sensors as real processes of this very executable, with their
+//! The commands that run the product: `serve`, `demo` and `analyze`.
+//!
+//! This file starts a whole mesh on loopback: nodes and sensors as real processes of this very executable, with their
 //! own throw-away authorities, ports and folders. The demo, the end-to-end tests and the benches
 //! start the same.
 //!

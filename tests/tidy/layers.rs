@@ -19,14 +19,13 @@ const COMMON: Layers = &[
     ("map", &[]),
     ("text", &[]),
     ("switch_ports", &[]),
-    ("wording", &[]),
+    ("rule", &[]),
+    ("wording", &["rule"]),
     ("doctor", &["event", "time", "wording"]),
     ("memory_limit", &[]),
     ("shutdown", &[]),
     ("supervisor", &["offload"]),
     ("golden", &[]),
-    ("fingerprint", &[]),
-    ("advisory", &[]),
     ("config", &["text"]),
     ("telemetry", &[]),
     ("space", &[]),
@@ -34,7 +33,6 @@ const COMMON: Layers = &[
     ("id", &["time", "map"]),
     ("clock", &["time"]),
     ("event", &["net", "text", "time"]),
-    ("mud", &["net"]),
     ("remote_tools", &["net"]),
     ("domain_name", &[]),
     ("calls", &["net"]),
@@ -111,15 +109,14 @@ const SENSOR: Layers = &[
 
 const DOMAIN: Layers = &[
     ("command_log", &[]),
-    ("correlate", &[]),
-    ("packs", &[]),
-    ("state", &["correlate", "packs"]),
-    ("documents", &["state"]),
+    ("advisory", &[]),
+    ("fingerprint", &[]),
+    ("mud", &[]),
+    ("correlate", &["advisory"]),
+    ("packs", &["fingerprint"]),
+    ("state", &["advisory", "correlate", "mud", "packs"]),
+    ("documents", &["advisory", "state"]),
     ("revocations", &["documents", "state"]),
-    ("classify", &["packs", "state"]),
-    ("uses", &["classify", "documents", "state"]),
-    ("look_alikes", &["classify", "state"]),
-    ("profiling", &["classify", "documents", "look_alikes", "state", "uses"]),
 ];
 
 /// `http` serves the routes, which use its problems and parameters.
@@ -172,45 +169,71 @@ const CRATES: &[(&str, Layers)] = &[
     ("aggregator/src/", &[]),
 ];
 
-/// The workspace's packages that a package may depend on, without their prefix. Sides never know each other.
-const PACKAGES: &[(&str, &[&str])] = &[
-    ("common/", &[]),
-    ("sensor/", &["common"]),
-    ("aggregator/console/", &["common"]),
-    ("aggregator/domain/", &["common"]),
-    ("aggregator/raft/", &["common", "domain"]),
-    ("aggregator/store/", &["common", "domain"]),
-    ("aggregator/analysis/", &["common", "domain", "store"]),
-    ("aggregator/connectors/", &["analysis", "common", "domain", "store"]),
-    ("aggregator/query/", &["analysis", "common", "connectors", "describe", "domain", "store"]),
+/// The workspace's packages that a package may depend on, without their prefix. The first match counts.
+const PACKAGES: &[(&str, &str)] = &[
+    ("common/", ""),
+    ("sensor/", "common"),
+    ("aggregator/console/", "common"),
+    ("aggregator/files/", "common"),
+    ("aggregator/domain/", "common"),
+    ("aggregator/raft/", "common domain"),
+    ("aggregator/store/", "common domain"),
+    ("aggregator/inventory/", "common domain files store"),
+    ("aggregator/vulnerabilities/", "common domain files inventory store"),
+    ("aggregator/detection/", "common domain files inventory store"),
+    ("aggregator/segmentation/", "common detection domain files inventory store vulnerabilities"),
+    ("aggregator/connectors/", "common detection domain files inventory store vulnerabilities"),
+    (
+        "aggregator/query/",
+        "common connectors describe detection domain files inventory segmentation store vulnerabilities",
+    ),
     (
         "aggregator/api/",
-        &["analysis", "common", "connectors", "console", "describe", "domain", "query", "store"],
+        "common connectors console describe detection domain files inventory query segmentation store vulnerabilities",
     ),
     (
         "aggregator/",
-        &["analysis", "api", "common", "connectors", "domain", "node", "query", "raft", "store"],
+        "api common connectors detection domain files inventory node query raft segmentation store vulnerabilities",
     ),
+    ("cli/simulator/", "common"),
     (
         "cli/",
-        &[
-            "analysis",
-            "api",
-            "common",
-            "connectors",
-            "console",
-            "domain",
-            "node",
-            "query",
-            "sensor",
-            "store",
-        ],
+        "api common connectors console detection domain files inventory node query sensor simulator store vulnerabilities",
     ),
 ];
 
+/// The folders that each layer above the capabilities has.
+pub(crate) const SUBJECTS: [&str; 7] =
+    ["inventory", "vulnerabilities", "detection", "segmentation", "work", "access", "system"];
+
+/// Those layers, each with the machinery that lies beside its subjects.
+const BY_SUBJECT: &[(&str, &str)] = &[
+    (
+        "aggregator/query/src/",
+        "backend budget consistency derived error format fuzzing lib lists long_reads parameters propose requester table testkit upkeep view",
+    ),
+    ("aggregator/api/src/routes/", "lists mod prelude"),
+    ("aggregator/console/src/pages/", "help lists mod parts period search workflow_tests"),
+    ("cli/src/commands/", "lists manual mod prelude"),
+];
+
+fn is_among(name: &str, names: &str) -> bool {
+    names.split(' ').any(|own| own == name)
+}
+
+/// A file of such a layer that belongs to no subject.
+pub(crate) fn subject_faults(source: &Source) -> Vec<String> {
+    let misplaced = BY_SUBJECT.iter().filter_map(|(folder, machinery)| {
+        let module = source.path.strip_prefix(folder)?.split(['/', '.']).next()?;
+        (!SUBJECTS.contains(&module) && !is_among(module, machinery)).then_some(module)
+    });
+    let fault = |module| source.fault(0, &format!("move '{module}' into one of {SUBJECTS:?}"));
+    misplaced.map(fault).collect()
+}
+
 /// The paths that these rules name.
 pub(crate) fn paths() -> impl Iterator<Item = &'static str> {
-    let packages = PACKAGES.iter().map(|(path, _)| *path);
+    let packages = PACKAGES.iter().chain(BY_SUBJECT).map(|(path, _)| *path);
     CRATES.iter().map(|(path, _)| *path).chain(packages).chain([STATE_FOLDER])
 }
 
@@ -267,7 +290,7 @@ pub(crate) fn manifest_faults(source: &Source) -> Vec<String> {
     let dependencies = source.text.split("dependencies]").skip(1).flat_map(str::lines);
     dependencies
         .filter_map(|line| line.split(['.', ' ', '=']).next())
-        .filter(|name| name.strip_prefix("wardmesh-").is_some_and(|name| !allowed.contains(&name)))
+        .filter(|name| name.strip_prefix("wardmesh-").is_some_and(|name| !is_among(name, allowed)))
         .map(|name| source.fault(0, &format!("{prefix} may not depend on {name}")))
         .collect()
 }
@@ -363,4 +386,21 @@ fn a_side_that_knows_the_other_is_a_fault() {
     let text = "[dependencies]\nserde = \"1\"\nwardmesh-node.workspace = true\n";
     assert_eq!(manifest_faults(&Source::of("sensor/Cargo.toml", text)).len(), 1);
     assert_eq!(manifest_faults(&Source::of("cli/Cargo.toml", text)).len(), 0);
+}
+
+#[test]
+fn vulnerabilities_and_detection_do_not_know_each_other() {
+    for (own, other) in [("detection", "vulnerabilities"), ("vulnerabilities", "detection")] {
+        let text = format!("[dependencies]\nwardmesh-{other}.workspace = true\n");
+        let manifest = Source::of(&format!("aggregator/{own}/Cargo.toml"), &text);
+        assert_eq!(manifest_faults(&manifest).len(), 1);
+    }
+}
+
+#[test]
+fn a_file_beside_the_subjects_is_a_fault() {
+    let faults = |path| subject_faults(&Source::of(path, "")).len();
+    assert_eq!(faults("cli/src/commands/pagers.rs"), 1);
+    assert_eq!(faults("cli/src/commands/system/pagers.rs"), 0);
+    assert_eq!(faults("aggregator/query/src/view/pagers.rs"), 0);
 }

@@ -11,6 +11,7 @@ mod owners;
 mod purity;
 mod registries;
 mod repository;
+mod rule_names;
 mod source;
 mod words;
 mod workspace;
@@ -36,6 +37,19 @@ fn modules_use_only_what_is_below_them() {
 #[test]
 fn crates_use_only_what_is_below_them() {
     report(text_files().iter().flat_map(layers::manifest_faults).collect());
+}
+
+#[test]
+fn each_layer_has_the_same_subjects() {
+    hold(layers::subject_faults);
+}
+
+#[test]
+fn a_rule_is_named_only_by_its_declaration() {
+    let sources = rust_sources();
+    let names = rule_names::declared(&sources);
+    assert!(names.len() > 80, "{names:?}");
+    hold(|source| rule_names::faults(source, &names));
 }
 
 #[test]

@@ -16,7 +16,14 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("pcap_parser", &["sensor/src/capture"]),
     ("etherparse", &["sensor/src/decode"]),
     ("quick_xml", &["sensor/src/dissect/reader", "aggregator/files/src/elements"]),
-    ("oui_data", &["aggregator/domain/build.rs", "aggregator/domain/src/state/inventory/oui"]),
+    (
+        "oui_data",
+        &[
+            "aggregator/domain/build.rs",
+            "aggregator/domain/src/state/inventory/oui",
+            "aggregator/inventory/src/classify/tests",
+        ],
+    ),
     ("libc", &["sensor/src/capture/live", "sensor/src/confine"]),
     (
         "aho_corasick",
@@ -85,6 +92,10 @@ pub(crate) fn unseen_faults(source: &Source) -> Vec<String> {
 /// The code that needs the observations that are set aside: to weigh them, to show them, or to detect an impostor.
 const RAW_EVIDENCE: &[&str] = &[
     "aggregator/domain/src/",
+    "aggregator/inventory/src/classify",
+    "aggregator/inventory/src/look_alikes",
+    "aggregator/inventory/src/profiling",
+    "aggregator/inventory/src/uses",
     "aggregator/detection/src/behaviours/impersonation.rs",
     "aggregator/api/src/routes/inventory/devices/view.rs",
 ];

@@ -22,11 +22,15 @@ const PURE: &[&str] = &[
     "sensor/src/pipeline",
     "sensor/src/privacy",
     "sensor/src/tally",
-    "aggregator/analysis/src",
     "aggregator/connectors/src/sinks/feed",
     "aggregator/connectors/src/sinks/formats",
     "aggregator/connectors/src/sinks/worker",
+    "aggregator/detection/src",
     "aggregator/domain/src",
+    "aggregator/files/src",
+    "aggregator/inventory/src",
+    "aggregator/segmentation/src",
+    "aggregator/vulnerabilities/src",
 ];
 
 /// What belongs at the edges.

@@ -1,5 +1,6 @@
 //! A registry is a folder plus a slice: a file that nobody registered would be dead and unnoticed.
 
+use crate::layers::SUBJECTS;
 use crate::source::{Source, body_length, places};
 
 /// A folder whose every file stands in a slice of its `mod.rs`.
@@ -39,20 +40,23 @@ pub(crate) fn faults(sources: &[Source]) -> Vec<String> {
     REGISTRIES.iter().flat_map(|registry| unregistered(registry, sources)).collect()
 }
 
-/// The files directly in a folder, by module name.
+/// The files directly in a folder or in its subjects' folders, by module path.
 fn members<'a>(
     folder: &'a str,
     sources: &'a [Source],
-) -> impl Iterator<Item = (&'a str, &'a Source)> {
+) -> impl Iterator<Item = (String, &'a Source)> {
     sources.iter().filter(|source| !source.is_test()).filter_map(move |source| {
         let name = source.path.strip_prefix(folder)?.strip_suffix(".rs")?;
-        (!name.contains('/')).then_some((name, source))
+        let is_member = name.split_once('/').is_none_or(|(subject, own)| {
+            SUBJECTS.contains(&subject) && !own.contains('/') && own != "mod"
+        });
+        is_member.then(|| (name.replace('/', "::"), source))
     })
 }
 
 fn unregistered(registry: &Registry, sources: &[Source]) -> Vec<String> {
     let Registry { folder, slice, shared } = registry;
-    let Some((_, index)) = members(folder, sources).find(|(name, _)| *name == "mod") else {
+    let Some((_, index)) = members(folder, sources).find(|(name, _)| name == "mod") else {
         return Vec::new();
     };
     let code = index.product();
@@ -60,7 +64,7 @@ fn unregistered(registry: &Registry, sources: &[Source]) -> Vec<String> {
         return vec![index.fault(0, &format!("there is no slice {slice}"))];
     };
     members(folder, sources)
-        .filter(|(name, _)| !shared.contains(name))
+        .filter(|(name, _)| !shared.contains(&name.as_str()))
         .filter(|(name, _)| places(entries, &format!("{name}::")).is_empty())
         .map(|(name, source)| source.fault(0, &format!("'{name}' is not in {slice}")))
         .collect()

@@ -164,7 +164,7 @@ impl Page {
 
     /// [`Self::prose`] for an array of sentences.
     pub(crate) fn all_prose(&self, texts: &Value) -> Value {
-        texts.items().iter().map(|text| crate::pages::in_words(&self.prose(text.text()))).collect()
+        texts.items().iter().map(|text| crate::ui::sentence(&self.prose(text.text()))).collect()
     }
 
     /// The display names of an array of site ids.

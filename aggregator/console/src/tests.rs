@@ -72,17 +72,3 @@ async fn a_view_waits_for_the_leader_once() {
     assert!(api.calls("GET /sites?consistency=local").is_empty());
     assert_eq!(api.calls("GET /lists/devices?consistency=local").len(), 1);
 }
-
-#[test]
-fn rules_and_classes_in_reasons_are_worded() {
-    for (text, expected) in [
-        (
-            "Investigate identity-concurrent findings on 1 infusion-pump device",
-            "Investigate “Duplicate identity” findings on 1 infusion pump device",
-        ),
-        ("criticality of class patient-monitor", "Criticality of class patient monitor"),
-        ("Update Aero-2 to 2.5-rc1", "Update Aero-2 to 2.5-rc1"),
-    ] {
-        assert_eq!(crate::pages::in_words(text), expected);
-    }
-}

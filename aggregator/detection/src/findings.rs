@@ -11,21 +11,22 @@ use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::{Endpoint, Facts};
 use wardmesh_domain::state::detection::finding_devices::Role;
 use wardmesh_domain::state::detection::findings::Finding;
-use wardmesh_domain::state::detection::incident_title::ACTOR_SEPARATOR;
 pub use wardmesh_domain::state::detection::incident_title::began;
+use wardmesh_domain::state::detection::incident_title::with_actor_names;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_inventory::host_kinds::class_noun;
 use wardmesh_inventory::summary::primary_ip;
 
-pub(crate) use self::account::NO_DEPENDENTS;
-pub use self::account::{Account, Advice, DEPENDENTS, SOURCE_DEPENDENTS};
+pub use self::account::{Account, Advice};
+pub use self::dependents::{DEPENDENTS, SOURCE_DEPENDENTS};
 pub use self::timeline::Step;
 
 use crate::guides;
 
 mod account;
+pub(crate) mod dependents;
 mod timeline;
 
 /// The member of `detail` that lists the techniques that occurred, if the rule covers more.
@@ -225,16 +226,13 @@ fn with_actors(state: &State, finding: &Finding, label: impl Fn(Endpoint) -> Str
     let actor = |one: &Finding| Some((traffic(state, one).source?, one.own_sites().to_vec()));
     let actors: Vec<_> =
         parts.iter().filter_map(|part| actor(part)).chain(actor(finding)).collect();
-    let named = |text: &str| {
-        let renamed = actors.iter().find_map(|(actor, sites)| {
-            let rest = text.strip_prefix(&actor.address()?)?.strip_prefix(" at ")?;
-            let site = rest.split([' ', ':', ',']).next()?;
-            (parts.is_empty() || sites.iter().any(|own| own.as_str() == site))
-                .then(|| format!("{} at {rest}", label(*actor)))
-        });
-        renamed.unwrap_or_else(|| text.to_owned())
-    };
-    Vec::from_iter(finding.title.split(ACTOR_SEPARATOR).map(named)).join(ACTOR_SEPARATOR)
+    with_actor_names(&finding.title, &|address, site| {
+        let (actor, _) = actors.iter().find(|(actor, sites)| {
+            actor.address().is_some_and(|own| own == address)
+                && (parts.is_empty() || sites.iter().any(|own| own.as_str() == site))
+        })?;
+        Some(label(*actor))
+    })
 }
 
 /// The title that people read in the console, the CLI, the report and mail: with names in place of identifiers.

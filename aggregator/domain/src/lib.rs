@@ -1,11 +1,11 @@
-//! The replicated state machine, the detection rules and the device classifier. Nothing here does I/O.
+//! The stored formats and the replicated state machine. Nothing here does I/O.
 //!
 //! ```text
-//! command ─► state ─► Effects ─► profiling ─► classify ─► a further command
+//! command ─► state ─► Effects
 //!              └─► correlate ─► findings
 //! ```
 //!
-//! [`packs`] holds the frozen fingerprints of apply version 1. [`state`] never imports the classifier.
+//! [`packs`] holds the frozen fingerprints of apply version 1. Logic that can run outside `apply` belongs in a crate above.
 //!
 //! `ARCHITECTURE.md` defines command, intent, tick, document and apply version under "Terms".
 //!
@@ -16,8 +16,8 @@
 //! `effects` and `receipt`, are shared with its folders.
 //!
 //! ```text
-//! crate   profiling → {uses, look_alikes} → {classify, documents} → state → {correlate, packs}
-//! state   root → pipeline → detection → vulnerabilities → resources → {inventory, fleet} → storage
+//! crate   documents → state → {correlate, packs} → {advisory, fingerprint, mud}
+//! state   root → pipeline → detection → vulnerabilities → resources → {inventory, sensing} → storage
 //! ```
 //!
 //! | Folder in `state/` | Responsibility |

@@ -5,7 +5,17 @@
 //! a file of any length ─► stream ─► elements, or a sheet in pieces
 //! ```
 //!
-//! Each limit is checked before the memory that it protects is allocated.
+//! A [`Sheet`] is a table with a header, [`Elements`] streams XML, and [`Faults`] names a file's bad lines.
+//! Each limit is checked before the memory that it protects is allocated. Nothing here knows what a device is.
+//!
+//! # Example
+//!
+//! A file reads the same in whichever encoding it was saved:
+//!
+//! ```
+//! let utf16 = b"\xff\xfe[\x001\x00]\x00";
+//! assert_eq!(wardmesh_files::json::<Vec<u8>>(utf16).unwrap(), [1]);
+//! ```
 
 mod cells;
 mod elements;

@@ -26,18 +26,18 @@
 //!
 //! | File | Holds | Changes with |
 //! |---|---|---|
-//! | `catalogue.rs` | Compiled packs; advisories and CVE records, matched once for each distinct software and version | Packs; vulnerability data and the lists' unconfirmed firmware. Matches of unchanged advisories carry over |
-//! | `units.rs` | Equipment list entries grouped by device, with service states, labels and the firmware that counts. A listed device gets a stand-in row in the inventory | Lists, their documents and retired sites |
-//! | `inventory.rs` | A tenant's search index. Each row names a *profile*: everything that the risk score reads from the device | Devices, findings and annotations, row by row. Networks, packs and label rules rebuild it |
-//! | `assessment.rs` | Each profile's exposures, score and remedies | The catalogue, feed states and risk weights |
-//! | `exposures.rs`, `long_reads.rs` | The exposures of one scope, or the traffic totals of one query, within one byte budget | Their inputs; any command |
+//! | `vulnerabilities/catalogue.rs` | Compiled packs; advisories and CVE records, matched once for each distinct software and version | Packs; vulnerability data and the lists' unconfirmed firmware. Matches of unchanged advisories carry over |
+//! | `inventory/units.rs` | Equipment list entries grouped by device, with service states, labels and the firmware that counts. A listed device gets a stand-in row in the inventory | Lists, their documents and retired sites |
+//! | `inventory/index.rs` | A tenant's search index. Each row names a *profile*: everything that the risk score reads from the device | Devices, findings and annotations, row by row. Networks, packs and label rules rebuild it |
+//! | `vulnerabilities/assessment.rs` | Each profile's exposures, score and remedies | The catalogue, feed states and risk weights |
+//! | `vulnerabilities/exposures.rs`, `long_reads.rs` | The exposures of one scope, or the traffic totals of one query, within one byte budget | Their inputs; any command |
 //!
 //! A site scope is a mask of inventory rows. A device that does not belong wholly to one site gets a further row for each scope in use,
 //! built through that scope's `View`.
 //!
 //! # Lists
 //!
-//! Each kind of row has one table of fields. `crate::lists::language` filters, groups and sorts any such table, and `lists.rs` gathers
+//! Each kind of row has one table of fields. `lists::language` filters, groups and sorts any such table, and `lists.rs` gathers
 //! a caller's rows and words the answer. The console, the CLI, exports and mail only draw that answer.
 //! Devices are read from the inventory, which tests each distinct value once; other rows reach it through fields such as `server.class`.
 //!

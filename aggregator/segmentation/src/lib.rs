@@ -4,6 +4,25 @@
 //! site + traffic ─► learn, patch, block ─► revision ─► resolve ─► ruleset ─┬─► monitor, rulesets
 //!                                                                       └─► reach ─► needs, answers, picture, warnings ─► simulate
 //! ```
+//!
+//! A [`site::Site`] and a [`traffic::History`] are the inputs. A [`ruleset::Ruleset`] is a revision with its addresses,
+//! and a [`rulesets::Export`] writes one for a firewall or switch.
+//!
+//! This crate computes from the values that it is given. It does no I/O, reads no clock and does not know the caller.
+//! Nothing here is replicated, so it can improve without a new apply version.
+//!
+//! # Example
+//!
+//! A level is a set of rules in a policy's definition, and is read back from them:
+//!
+//! ```
+//! use wardmesh_domain::state::resources::segmentation::Definition;
+//! use wardmesh_segmentation::level::Level;
+//!
+//! let mut definition = Definition::default();
+//! Level::Boundary.apply(&mut definition);
+//! assert_eq!(Level::of(&definition), Level::Boundary);
+//! ```
 
 pub mod addresses;
 mod alerts;

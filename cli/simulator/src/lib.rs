@@ -1,8 +1,17 @@
-//! `wardmesh simulate`: a small hospital's traffic as a capture file.
+//! Synthetic hospitals, whose traffic the demo, the tests and `wardmesh simulate` use.
 //!
-//! [`Scenario::traffic`] is a pure generator: the same scenario gives the same frames, byte for
-//! byte. [`run`] is the edge that writes them. Devices, makers' products and the patient are
-//! invented.
+//! A [`Scenario`] is one site, a [`Group`] is several with a data centre, and an [`Episode`] adds a routine or an attack.
+//! The generators are pure, and [`run`] writes their frames to a file. Devices, products and the patient are invented.
+//! This crate uses only `common`, so it shares no parser with the sensor.
+//!
+//! # Example
+//!
+//! The same scenario gives the same frames, byte for byte:
+//!
+//! ```
+//! let scenario = wardmesh_simulator::Scenario::of_site("north", 1);
+//! assert!(scenario.traffic().take(100).eq(scenario.traffic().take(100)));
+//! ```
 
 mod administration;
 mod arp;

@@ -1,4 +1,4 @@
-//! The subcommands, one module each. `crate::cli` registers them.
+//! The subcommands that call the API, one module each, by subject. `crate::cli` registers them.
 //!
 //! A command parses its `Args`, calls the cluster through `crate::api`, and prints through `crate::output`.
 

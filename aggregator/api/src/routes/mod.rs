@@ -1,4 +1,4 @@
-//! The resources of the API, one module each, registered in `RESOURCES`.
+//! The resources of the API, one module each, by subject. Each is registered in `RESOURCES`.
 //!
 //! ```text
 //! request ─► parse ─► query (reads) or propose (writes) ─► serialise

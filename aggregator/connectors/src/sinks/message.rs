@@ -16,6 +16,7 @@ use wardmesh_domain::state::audit::AuditEntry;
 use wardmesh_domain::state::detection::announced::{NewExposure, Unit};
 use wardmesh_domain::state::detection::changes::{Change, FindingChange, Transition};
 use wardmesh_domain::state::detection::findings::{Finding, Severity, Status};
+use wardmesh_domain::state::detection::incident_title::is_merge_reason;
 use wardmesh_domain::state::detection::notices::{Notice, Occasion};
 use wardmesh_domain::state::detection::steps::CHANGE;
 use wardmesh_domain::state::inventory::devices::Device;
@@ -408,8 +409,7 @@ impl Message {
     /// Whether it ends an incident that goes on as a part of another.
     pub(super) fn is_merge(&self) -> bool {
         let reason = self.facts["detail"]["closed"].as_str();
-        self.kind == Kind::Finding(Transition::Resolved)
-            && reason.is_some_and(|text| text.starts_with("merged into"))
+        self.kind == Kind::Finding(Transition::Resolved) && reason.is_some_and(is_merge_reason)
     }
 
     /// The items of a list among the facts.

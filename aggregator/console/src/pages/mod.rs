@@ -1,4 +1,4 @@
-//! The screens, one module each.
+//! The screens, one module each, by subject.
 
 pub(crate) mod access;
 pub(crate) mod detection;
@@ -23,8 +23,8 @@ use crate::prelude::*;
 use crate::router::OperationForm;
 use crate::{export, form, recovery};
 
+pub(crate) use detection::findings::brief_source as brief_findings;
 pub use detection::findings::title as finding_title;
-pub(crate) use detection::findings::{brief_source as brief_findings, in_words};
 pub(crate) use parts::{has_advisories, remedy_units};
 
 /// Every page under `/console`. Requests must carry a [`Visitor`](crate::Visitor) extension.

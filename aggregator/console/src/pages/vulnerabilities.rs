@@ -144,7 +144,7 @@ async fn remedies(page: Page) -> Reply {
         .rows(remedies.items(), |remedy| html! {
             @let examples: BTreeSet<_> = remedy["examples"].items().iter().map(Json::text).collect();
             td.wide {
-                a href=(parts::remedy_devices(&page, remedy)) { (super::in_words(remedy["title"].text())) } @if let Some(detail) = remedy["detail"].as_str() { small { (ui::sentence(&abridged(detail))) } }
+                a href=(parts::remedy_devices(&page, remedy)) { (ui::remedy_title(remedy)) } @if let Some(detail) = remedy["detail"].as_str() { small { (ui::sentence(&abridged(detail))) } }
                 @if !remedy["stays_open"].items().is_empty() { small { "For the vulnerabilities that stay open, " a href=(page.link("/segmentation")) { "restrict access" } " and ask the vendor." } }
                 small.one-line { "For example " (Vec::from_iter(examples).join(", ")) }
                 @if remedy["kind"] == "replace" { small { a href=(page.link("/segmentation")) { "Isolate them with a policy" } } } }

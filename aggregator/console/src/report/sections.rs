@@ -117,7 +117,7 @@ pub(super) fn risks(evidence: &Evidence) -> Html {
                     @if row["seen"] == false { " · not seen on the network" }
                 }
             }
-            td { (crate::pages::in_words(row["risk"]["reasons"][0]["detail"].text())) small { (crate::pages::in_words(row["actions"][0].text())) } @if let Some(urgency) = row["in_effect"]["urgency"].as_str() { small { "Urgency: " (ui::label(urgency)) } } }
+            td { (ui::risk_reason(&row["risk"]["reasons"][0])) small { (ui::remedy_title(&row["remedies"][0])) } @if let Some(urgency) = row["in_effect"]["urgency"].as_str() { small { "Urgency: " (ui::label(urgency)) } } }
         }))
         @if open > 0 {
             (ranking("Most urgent advisories", open))

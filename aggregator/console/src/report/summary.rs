@@ -32,7 +32,7 @@ pub(super) fn summary(evidence: &Evidence) -> Html {
             h3 { "What to do next" }
             ol.priorities {
                 @for action in actions {
-                    li { span { (crate::pages::in_words(action["title"].text())) } small { (crate::pages::remedy_units(action)) } }
+                    li { span { (ui::remedy_title(action)) } small { (crate::pages::remedy_units(action)) } }
                 }
             }
         }

@@ -97,3 +97,16 @@ pub(crate) fn device_name(device: &Value) -> &str {
     let mut names = members.iter().map(|member| device[member].or(device[member][0].text()));
     names.find(|name| !name.is_empty()).unwrap_or("Unknown device")
 }
+
+/// The causes behind one factor of a risk score.
+pub(crate) fn risk_reason(reason: &Value) -> String {
+    with_dates(reason["display_detail"].or(reason["detail"].text()))
+}
+
+pub(crate) fn remedy_title(remedy: &Value) -> String {
+    with_dates(remedy["display_title"].text())
+}
+
+fn with_dates(text: &str) -> String {
+    sentence(&wardmesh_common::wording::prose(text, |_| None))
+}

@@ -1,31 +1,28 @@
 //! Adds to an alert the medical devices that depend on its hosts, so that a message can name them without the traffic.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 
 use wardmesh_common::id::{DeviceId, TenantId};
 use wardmesh_common::time::Timestamp;
-use wardmesh_common::wording::listed;
 use wardmesh_domain::correlate::catalogue;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::Alert;
 use wardmesh_domain::state::detection::steps::HARM;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_inventory::flows::dependents::{Dependents, has_history};
-use wardmesh_inventory::host_kinds::{class_noun, is_care_device, is_care_host, plural};
+use wardmesh_inventory::host_kinds::{class_noun, is_care_device, is_care_host};
 use wardmesh_inventory::profiling::explain;
 use wardmesh_inventory::summary::built_in;
 use wardmesh_store::rollups::{DAY, Query};
 
 use super::Sources;
-use crate::findings::{DEPENDENTS, NO_DEPENDENTS, SOURCE_DEPENDENTS, device_within, traffic};
+use crate::findings::dependents::{DependentDevices, NO_DEPENDENTS};
+use crate::findings::{DEPENDENTS, SOURCE_DEPENDENTS, device_within, traffic};
 
 /// A device that has not called a host for this long does not depend on it.
 const HISTORY: Duration = DAY.saturating_mul(14);
-
-/// The classes and the care areas that are named.
-const NAMED_MAX: usize = 3;
 
 /// A member of an alert's detail that is still to be filled.
 struct Wanted {
@@ -99,42 +96,26 @@ impl Sources<'_> {
     }
 }
 
-/// `4 infusion pumps (life support) in Ward 4`. An intruder can make its victims call it, so later ones do not count.
+/// An intruder can make its victims call it, so later ones do not count.
 fn words(
     state: &State,
     tenant: &TenantId,
     dependents: &Dependents,
     began: Timestamp,
 ) -> Option<String> {
-    let mut classes = BTreeMap::<String, usize>::new();
-    let mut areas = BTreeSet::new();
-    let mut has_life_support = false;
+    let mut devices = DependentDevices::default();
     for dependent in dependents.found.values() {
         let is_earlier = dependent.counts.first < began;
         let device = dependent.end.device.and_then(|id| device_within(state, tenant, id, None));
         let Some(device) = device.filter(|device| is_earlier && is_care_device(device)) else {
             continue;
         };
-        *classes.entry(class_noun(&device)).or_default() += 1;
-        has_life_support |= explain(built_in(), &device).life_support;
+        *devices.counts.entry(class_noun(&device)).or_default() += 1;
+        devices.has_life_support |= explain(built_in(), &device).life_support;
         let around = state.surroundings(&device);
         let area =
             around.label(&device, Field::CareArea).or(around.label(&device, Field::Location));
-        areas.extend(area.map(str::to_owned));
+        devices.areas.extend(area.map(str::to_owned));
     }
-    if classes.is_empty() {
-        return None;
-    }
-    let mut classes = Vec::from_iter(classes);
-    classes.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
-    let others: usize = classes.iter().skip(NAMED_MAX).map(|(_, count)| count).sum();
-    classes.truncate(NAMED_MAX);
-    classes.extend((others > 0).then(|| ("other medical device".to_owned(), others)));
-    let counts = Vec::from_iter(classes.iter().map(|(noun, count)| plural(*count, noun)));
-    let devices =
-        listed(&counts, counts.len()) + if has_life_support { " (life support)" } else { "" };
-    Some(match areas.is_empty() {
-        true => devices,
-        false => format!("{devices} in {}", listed(&Vec::from_iter(areas), NAMED_MAX)),
-    })
+    devices.into_text()
 }

@@ -9,6 +9,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Endpoint};
 use wardmesh_domain::state::detection::expectations::{SHARED, TARGET, TARGET_SEPARATOR};
 use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::incident_title::actor_at;
 use wardmesh_domain::state::detection::steps::{ACTION, AMOUNT, CHANGE, HARM, RELATION, ROUTINE};
 use wardmesh_store::rollups::End;
 
@@ -127,8 +128,9 @@ impl Case<'_> {
         report: &Report,
         normal: String,
     ) -> Alert {
-        let (site, source) = (&self.history.site, self.source());
-        let title = format!("{} at {site} {}", source.address().unwrap_or_default(), report.did);
+        let source = self.source();
+        let actor = actor_at(&source.address().unwrap_or_default(), &self.history.site);
+        let title = format!("{actor} {}", report.did);
         let mut alert = Alert::new(key, severity, title, at);
         (alert.devices, alert.facts.source) = (vec![self.host.id], Some(source));
         alert.set_detail("evidence", &report.evidence);

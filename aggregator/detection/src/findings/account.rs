@@ -16,14 +16,8 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_inventory::host_kinds::{is_a, is_care_device, is_care_host};
 
+use super::dependents::{DEPENDENTS, NO_DEPENDENTS, OnlyClass, SOURCE_DEPENDENTS};
 use super::{FindingFacts, Host, Step, began, traffic};
-
-/// The members of a finding's `detail` with the medical devices that depend on its peer and on its source.
-pub const DEPENDENTS: &str = "dependents";
-pub const SOURCE_DEPENDENTS: &str = "source_dependents";
-
-/// Their value if the traffic shows none. Without the member, it was not read or is too short to tell.
-pub(crate) const NO_DEPENDENTS: &str = "none";
 
 /// The steps in a message, and the hosts in each part of an account. The rest are counted.
 const STEPS_MAX: usize = 15;
@@ -57,18 +51,11 @@ pub(super) fn dependents<'a>(step: &'a Finding, member: &str) -> Option<&'a str>
     step.detail.get(member).map(String::as_str).filter(|text| *text != NO_DEPENDENTS)
 }
 
-/// `4 infusion pumps`, if a text of dependents has one class.
-fn only_class(dependents: &str) -> Option<&str> {
-    let devices = dependents.split(" in ").next().filter(|devices| !devices.contains(" and "))?;
-    devices.split(" (").next()
-}
-
 /// Names a clinical server after its devices, as a ward does: `pump server`.
 pub(super) fn name_server(mut host: Host, dependents: Option<&str>) -> Host {
     let is_vague = host.class.as_deref().is_some_and(|class| VAGUE_SERVERS.contains(&class));
-    let kind = dependents.and_then(only_class).and_then(|devices| devices.rsplit(' ').next());
-    if let Some(kind) = kind.filter(|_| is_vague) {
-        host.noun = format!("{} server", kind.trim_end_matches('s'));
+    if let Some(only) = dependents.and_then(OnlyClass::read).filter(|_| is_vague) {
+        host.noun = format!("{} server", only.kind);
     }
     host
 }
@@ -114,7 +101,7 @@ pub(super) fn title<'a>(
 }
 
 fn depend_on(dependents: &str, host: &Host) -> String {
-    let is_one = only_class(dependents).is_some_and(|devices| devices.starts_with("1 "));
+    let is_one = OnlyClass::read(dependents).is_some_and(|only| only.is_one_device);
     format!("{dependents} {} on {}", if is_one { "depends" } else { "depend" }, by_name(host))
 }
 

@@ -11,7 +11,8 @@ use wardmesh_domain::state::detection::finding_devices::Role;
 use wardmesh_domain::state::detection::findings::Finding;
 use wardmesh_domain::state::detection::steps::{AMOUNT, Action};
 
-use super::account::{DEPENDENTS, SOURCE_DEPENDENTS, by_kind, by_name, dependents, name_server};
+use super::account::{by_kind, by_name, dependents, name_server};
+use super::dependents::{DEPENDENTS, SOURCE_DEPENDENTS};
 use super::{Host, began, site_name, traffic};
 
 /// The last words of an action that only lead to its target.

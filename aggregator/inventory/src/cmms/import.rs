@@ -33,6 +33,15 @@ pub fn list_name(site: Option<&SiteId>, name: Option<&str>) -> Result<String, St
     }
 }
 
+/// The site of a stored list, and the name that people gave it.
+pub fn split_list_name(stored: &str) -> (Option<&str>, Option<&str>) {
+    match stored.strip_prefix("site:").map(|own| own.split_once(':').ok_or(own)) {
+        Some(Ok((site, name))) => (Some(site), Some(name)),
+        Some(Err(site)) => (Some(site), None),
+        None => (None, Some(stored)),
+    }
+}
+
 /// The effect of an import on its list.
 #[derive(Debug, Default)]
 pub struct Plan {
@@ -211,4 +220,21 @@ pub(super) fn chunks<T>(items: Vec<T>, length: usize) -> impl Iterator<Item = Ve
     std::iter::from_fn(move || {
         Some(items.by_ref().take(length).collect::<Vec<_>>()).filter(|chunk| !chunk.is_empty())
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use wardmesh_domain::state::testkit::site;
+
+    use super::{list_name, split_list_name};
+
+    #[test]
+    fn a_stored_name_splits_into_its_site_and_name() {
+        for (id, name) in
+            [(None, Some("loans")), (Some("north"), None), (Some("north"), Some("loans"))]
+        {
+            let stored = list_name(id.map(site).as_ref(), name).unwrap();
+            assert_eq!(split_list_name(&stored), (id, name));
+        }
+    }
 }

@@ -144,13 +144,13 @@ impl Addresses {
         per_mac: usize,
     ) -> Result<Self, Faults> {
         let (mut held, mut skipped, mut readable) = (BTreeMap::new(), Vec::new(), 0);
+        let mut has_other_text = false;
         let mut take = |line: usize, cells: Cells| {
-            let (ip, station) = match address(&cells.ip).and_then(|ip| {
-                Ok((ip, hardware(&cells.mac).map_err(|why| format!("{ip}: {why}"))?))
-            }) {
+            let (ip, station) = match cells.binding() {
                 Ok(both) => both,
-                Err(reason) => {
-                    skipped.push((line, reason));
+                Err(unread) => {
+                    has_other_text |= !matches!(unread, Unread::NoAddress);
+                    skipped.push((line, unread.to_string()));
                     return Ok(());
                 }
             };
@@ -185,7 +185,7 @@ impl Addresses {
             Err(fault) => return Err(fault),
         };
         // A file without any address is probably another kind of table.
-        if readable == 0 && skipped.iter().any(|(_, reason)| reason.contains("' is not a")) {
+        if readable == 0 && has_other_text {
             return Err(Faults(skipped));
         }
         let mut table = Self { entries: held.into_values().collect(), skipped, layout };
@@ -228,16 +228,27 @@ impl Addresses {
     }
 }
 
-/// An address, which may be in parentheses or carry a prefix length or an interface.
-fn address(text: &str) -> Result<IpAddr, String> {
-    let bare = text.trim_matches(['(', ')']).split(['/', '%']).next().unwrap_or_default();
-    bare.parse().map_err(|_| {
-        if text.is_empty() {
-            "no IP address".to_owned()
-        } else {
-            format!("'{text:.60}' is not an IP address")
+/// The reason why a row's addresses cannot be read.
+#[derive(Debug, thiserror::Error)]
+enum Unread {
+    #[error("no IP address")]
+    NoAddress,
+    #[error("'{0:.60}' is not an IP address")]
+    NotAnAddress(String),
+    #[error("{0}: {1}")]
+    NotAMac(IpAddr, String),
+}
+
+impl Cells {
+    /// The address may be in parentheses, or carry a prefix length or an interface.
+    fn binding(&self) -> Result<(IpAddr, Option<MacAddress>), Unread> {
+        if self.ip.is_empty() {
+            return Err(Unread::NoAddress);
         }
-    })
+        let bare = self.ip.trim_matches(['(', ')']).split(['/', '%']).next().unwrap_or_default();
+        let ip = bare.parse().map_err(|_| Unread::NotAnAddress(self.ip.clone()))?;
+        Ok((ip, hardware(&self.mac).map_err(|why| Unread::NotAMac(ip, why))?))
+    }
 }
 
 /// The MAC address of a host; `None` for a placeholder, a group address and a client identifier without one.

@@ -4,7 +4,11 @@ use std::borrow::Cow;
 
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::audit::AuditEntry;
+use wardmesh_domain::state::detection::findings::Status;
+use wardmesh_domain::state::detection::triaged::Triaged;
 use wardmesh_domain::state::detection::work::WorkItem;
+use wardmesh_domain::state::inventory::cmms::ListChange;
+use wardmesh_inventory::cmms::import::split_list_name;
 use wardmesh_inventory::summary::display_name;
 
 use crate::access::principal::Principal;
@@ -73,15 +77,12 @@ pub fn of(view: &Pinned<'_>, caller: &Principal, entry: &AuditEntry) -> Option<A
     })
 }
 
-/// The entry's detail is `list NAME: COUNTS`, and a site's list is named `site:ID` or `site:ID:NAME`.
 fn of_import(plain: Activity) -> Activity {
-    let parts = plain.detail.strip_prefix("list ").and_then(|rest| rest.rsplit_once(": "));
-    let Some((list, counts)) = parts else { return plain };
-    let title = match list.strip_prefix("site:").map(|own| own.split_once(':').ok_or(own)) {
-        Some(Ok((site, name))) => format!("Equipment list {name} at {site}"),
-        Some(Err(site)) => format!("Equipment list at {site}"),
-        None => format!("Equipment list {list}"),
-    };
+    let Some((list, counts)) = ListChange::read_audit_detail(&plain.detail) else { return plain };
+    let (site, name) = split_list_name(list);
+    let name = name.map(|name| format!(" {name}")).unwrap_or_default();
+    let site = site.map(|site| format!(" at {site}")).unwrap_or_default();
+    let title = format!("Equipment list{name}{site}");
     Activity { title, detail: counts.to_owned(), ..plain }
 }
 
@@ -95,21 +96,20 @@ fn of_undo(view: &Pinned<'_>, entry: &AuditEntry, plain: Activity) -> Option<Act
 fn of_finding(view: &Pinned<'_>, entry: &AuditEntry, plain: &Activity) -> Option<Activity> {
     let id = entry.about.parse().ok().filter(|id| view.owns_finding(*id))?;
     let (finding, _) = view.finding(id)?;
-    let (status, assignee) = entry
-        .detail
-        .split_once("assignee=")
-        .map_or((&*entry.detail, None), |(rest, name)| (rest, Some(name)));
+    let Triaged { status, verdict, assignee } = Triaged::read(&entry.detail);
     let assignment = assignee.map(|name| match name {
         "" => "Unassigned".to_owned(),
         name => format!("Assigned to {}", view.owner_name(name).as_deref().unwrap_or(name)),
     });
-    let action = match status.trim_end_matches(", ").split_once('=') {
-        Some(("verdict", verdict)) => Some(format!("Judged as {}", verdict.replace('_', " "))),
-        Some((_, "resolved")) => Some("Resolved".to_owned()),
-        Some((_, "ack")) => Some("Acknowledged".to_owned()),
-        Some((_, "open")) => Some("Reopened".to_owned()),
-        Some((_, "suppressed")) => Some("Suppressed".to_owned()),
-        Some(_) => Some("Set in progress".to_owned()),
+    let action = match status {
+        _ if let Some(verdict) = verdict => {
+            Some(format!("Judged as {}", verdict.as_str().replace('_', " ")))
+        }
+        Some(Status::Resolved) => Some("Resolved".to_owned()),
+        Some(Status::Ack) => Some("Acknowledged".to_owned()),
+        Some(Status::Open) => Some("Reopened".to_owned()),
+        Some(Status::Suppressed) => Some("Suppressed".to_owned()),
+        Some(Status::InProgress) => Some("Set in progress".to_owned()),
         None if entry.what != "finding" => Some(plain.action.clone()),
         None => None,
     };

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::time::Timestamp;
+use wardmesh_common::wording::rule_name;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::weights::Factor;
@@ -165,11 +166,20 @@ pub struct Risk<'a> {
     pub assessed: &'a Assessed<'a>,
 }
 
+/// The way in which a text names rules and classes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Names {
+    Identifiers,
+    Display,
+}
+
 /// One factor's part in a score.
 pub struct Reason {
     pub factor: Factor,
     pub points: i16,
     pub detail: String,
+    /// `detail` with the display names of its rules or class, if it names any.
+    pub display_detail: Option<String>,
 }
 
 impl<'a> Risk<'a> {
@@ -230,31 +240,48 @@ impl<'a> Risk<'a> {
         let (mut reasons, mut total) = (Vec::new(), 0.0);
         for (factor, term) in THREATS.into_iter().zip(terms).filter(|(_, term)| *term > 0.0) {
             total = unmitigated.min(total + term * scale);
-            let detail = self.describe(|concern| concern.factor() == factor);
-            reasons.push(Reason { factor, points: up_to(total), detail });
+            let is_own = |concern: &Concern<'a>| concern.factor() == factor;
+            let detail = self.describe(is_own, Names::Identifiers);
+            let display_detail =
+                (factor == Factor::Findings).then(|| self.describe(is_own, Names::Display));
+            reasons.push(Reason { factor, points: up_to(total), detail, display_detail });
         }
         reasons.sort_by_key(|reason| Reverse(reason.points));
         if let points @ 1.. = up_to(unmitigated) {
-            reasons.push(Reason {
-                factor: Factor::Criticality,
-                points,
-                detail: self.describe_criticality(),
-            });
+            let detail = self.describe_criticality(Names::Identifiers);
+            let display_detail =
+                Some(self.describe_criticality(Names::Display)).filter(|text| *text != detail);
+            reasons.push(Reason { factor: Factor::Criticality, points, detail, display_detail });
         }
         if self.concerns.iter().any(Concern::is_mitigated) {
-            let (points, detail) =
-                (up_to(self.score().into()), self.describe(Concern::is_mitigated));
-            reasons.push(Reason { factor: Factor::Mitigations, points, detail });
+            let points = up_to(self.score().into());
+            let detail = self.describe(Concern::is_mitigated, Names::Identifiers);
+            reasons.push(Reason {
+                factor: Factor::Mitigations,
+                points,
+                detail,
+                display_detail: None,
+            });
         }
         reasons
     }
 
-    fn describe(&self, is_wanted: impl Fn(&Concern<'a>) -> bool) -> String {
+    fn describe(&self, is_wanted: impl Fn(&Concern<'a>) -> bool, names: Names) -> String {
         let mut wanted = self.concerns.iter().filter(|concern| is_wanted(concern));
         let mut text = String::with_capacity(64);
         for concern in wanted.by_ref().take(NAMED_MAX) {
             let comma = if text.is_empty() { "" } else { ", " };
-            let _ = write!(text, "{comma}{}", concern.cause);
+            let _ = match (concern.cause, names) {
+                (Cause::Finding(finding), Names::Display) => {
+                    write!(
+                        text,
+                        "{comma}open “{}” finding ({})",
+                        rule_name(&finding.rule),
+                        finding.severity.as_str()
+                    )
+                }
+                (cause, _) => write!(text, "{comma}{cause}"),
+            };
         }
         if let more @ 1.. = wanted.count() {
             let _ = write!(text, " and {more} more");
@@ -262,11 +289,14 @@ impl<'a> Risk<'a> {
         text
     }
 
-    fn describe_criticality(&self) -> String {
+    fn describe_criticality(&self, names: Names) -> String {
         let value = |field| self.device.value(field);
         match (value(Field::LifeSupport), value(Field::Criticality), value(Field::Class)) {
             (Some("yes"), ..) => "life support".to_owned(),
             (_, Some(label), _) => ["criticality labelled ", label].concat(),
+            (_, None, Some(class)) if names == Names::Display => {
+                ["criticality of class ", &class.replace('-', " ")].concat()
+            }
             (_, None, Some(class)) => ["criticality of class ", class].concat(),
             (_, None, None) => "device type unknown: default criticality".to_owned(),
         }

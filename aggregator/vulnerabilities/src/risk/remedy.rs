@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
-use wardmesh_common::wording::counted;
+use wardmesh_common::wording::{counted, rule_name};
 
 use super::concerns::{Cause, Concern};
 use crate::exposures::{self, Assessed, Guidance, Outlook, Rated, Standing, Urgency};
@@ -243,6 +243,14 @@ impl Remedy {
         key.contains(&self.subject)
             && (self.names().any(|name| name == key)
                 || key.contains('#') && key == self.exact_key())
+    }
+
+    /// The instruction for one device, with the display name of its rule.
+    pub fn display_title(&self) -> String {
+        match self.kind {
+            Kind::Investigate => format!("Investigate “{}” findings", rule_name(&self.subject)),
+            _ => self.instruction(None),
+        }
     }
 
     /// An instruction for one device, or for a group such as `212 infusion-pump devices`.

@@ -180,25 +180,6 @@ pub(super) fn has_parts(finding: &Value) -> bool {
     RuleName::find(finding["rule"].text()).is_some_and(RuleName::has_parts)
 }
 
-/// A risk's reason or remedy, with its rule and class in words.
-pub(crate) fn in_words(text: &str) -> String {
-    let words: Vec<_> = text.split(' ').collect();
-    let worded = words.iter().enumerate().map(|(at, word)| {
-        let is_keyword = word.chars().all(|c| c.is_ascii_lowercase() || c == '-');
-        let before = at.checked_sub(1).map(|before| words[before].trim_start_matches('('));
-        match (before, words.get(at + 1).map(|next| next.trim_end_matches([')', ':']))) {
-            (Some("open" | "Investigate"), Some("finding" | "findings")) if is_keyword => {
-                format!("“{}”", ui::rule_name(word))
-            }
-            (Some("class"), _) | (_, Some("device" | "devices")) if is_keyword => {
-                word.replace('-', " ")
-            }
-            _ => (*word).to_owned(),
-        }
-    });
-    ui::sentence(&wardmesh_common::wording::prose(&worded.collect::<Vec<_>>().join(" "), |_| None))
-}
-
 /// The title of a finding of the API, for people. Older nodes send only `title`.
 pub fn title(finding: &Value) -> String {
     finding["display_title"].or(finding["title"].text()).to_owned()

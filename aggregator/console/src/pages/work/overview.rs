@@ -135,7 +135,7 @@ fn next(page: &Page, actions: &Value) -> Html {
                 li {
                     @if action["urgency"].is_string() { (ui::urgency_badge(action)) } @else { span {} }
                     div {
-                        a href=(parts::remedy_devices(page, action)) { (findings::in_words(action["title"].text())) }
+                        a href=(parts::remedy_devices(page, action)) { (ui::remedy_title(action)) }
                         small {
                             (parts::remedy_units(action))
                             @if let Some(item) = action["work"].items().first() { " · due " (ui::date(&item["due"])) }

@@ -4,6 +4,7 @@ use wardmesh_common::id::{FindingId, TenantId};
 use wardmesh_common::time::Timestamp;
 
 use super::findings::{Finding, Status, Triage};
+use super::triaged::Triaged;
 use crate::state::State;
 use crate::state::actor::{Handler, Scope};
 use crate::state::receipt::Receipt;
@@ -105,7 +106,11 @@ pub(in crate::state) const CONCLUDE: Handler<(Triage, Verdict)> = Handler {
             state.append_audit(
                 call.entry.at,
                 (tenant, by, ""),
-                ("finding", id.to_string(), format!("verdict={verdict}")),
+                (
+                    "finding",
+                    id.to_string(),
+                    Triaged { verdict: Some(*verdict), ..Triaged::default() }.to_string(),
+                ),
             );
         }
         receipt

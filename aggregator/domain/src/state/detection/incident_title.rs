@@ -1,5 +1,6 @@
 //! The title of an incident: its gravest step, or at apply version 4 its first steps.
 
+use wardmesh_common::id::{FindingId, SiteId};
 use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
@@ -10,11 +11,38 @@ use crate::correlate::catalogue;
 use crate::correlate::titles::counted;
 use crate::state::State;
 
-/// Separates the parts of the title. Each begins with `ADDRESS at SITE`, for which readers may put the host's name.
-pub const ACTOR_SEPARATOR: &str = "; ";
+/// Separates the parts of the title.
+const ACTOR_SEPARATOR: &str = "; ";
 
 const ACTORS_MAX: usize = 2;
 const STEPS_MAX: usize = 4;
+
+/// The start of a stored title about an acting host, or of a part of one.
+pub fn actor_at(address: &str, site: &SiteId) -> String {
+    format!("{address} at {site}")
+}
+
+/// The one reader of [`actor_at`]. Puts `name(address, site)` in place of each acting host's address.
+pub fn with_actor_names(title: &str, name: &dyn Fn(&str, &str) -> Option<String>) -> String {
+    let parts = title.split(ACTOR_SEPARATOR).map(|part| {
+        let named = part.split_once(" at ").and_then(|(address, rest)| {
+            let site = rest.split([' ', ':', ',']).next()?;
+            Some(format!("{} at {rest}", name(address, site)?))
+        });
+        named.unwrap_or_else(|| part.to_owned())
+    });
+    Vec::from_iter(parts).join(ACTOR_SEPARATOR)
+}
+
+/// The reason for which an incident ends when it goes on as a part of another.
+pub(super) fn merged_into(kept: FindingId) -> String {
+    format!("merged into {kept}")
+}
+
+/// The one reader of that reason.
+pub fn is_merge_reason(reason: &str) -> bool {
+    reason.starts_with("merged into")
+}
 
 /// When a finding's behaviour began, which may be before there was enough evidence.
 pub fn began(finding: &Finding) -> Timestamp {
@@ -49,7 +77,7 @@ impl State {
         else {
             return step.title.clone();
         };
-        let mut title = format!("{actor} at {site} {}", action.words);
+        let mut title = format!("{} {}", actor_at(&actor, site), action.words);
         if let Some(target) = self.step_target(step).filter(|_| action.has_target) {
             title.extend([" ", &target]);
         }
@@ -73,7 +101,7 @@ impl State {
             let address = self.source_of(part).and_then(|source| source.address());
             let steps = match address.zip(part.sites.first()) {
                 Some((address, site)) => {
-                    let actor = format!("{address} at {site}");
+                    let actor = actor_at(&address, site);
                     let known = actors.iter().position(|(known, _)| *known == actor);
                     let at = known.unwrap_or(actors.len());
                     actors.extend(known.is_none().then(|| (actor, Vec::new())));
@@ -91,5 +119,28 @@ impl State {
         let others = (others > 0).then(|| format!("{} took part", counted(others, "more host")));
         let effects = (!effects.is_empty()).then(|| sequence(&effects));
         Vec::from_iter(named.chain(others).chain(effects)).join(ACTOR_SEPARATOR)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::testkit::site;
+
+    #[test]
+    fn each_actor_is_read_back_with_its_site() {
+        let [north, south] = ["north", "south"].map(|name| actor_at("10.0.0.5", &site(name)));
+        let title = [north + " scanned", south + ": ran code", "devices fell silent".to_owned()];
+        let name = |address: &str, site: &str| (site == "south").then(|| format!("pc ({address})"));
+        assert_eq!(
+            with_actor_names(&title.join(ACTOR_SEPARATOR), &name),
+            "10.0.0.5 at north scanned; pc (10.0.0.5) at south: ran code; devices fell silent"
+        );
+    }
+
+    #[test]
+    fn a_merge_is_read_back_from_its_reason() {
+        assert!(is_merge_reason(&merged_into(FindingId::default())));
+        assert!(!is_merge_reason("marked as expected"));
     }
 }

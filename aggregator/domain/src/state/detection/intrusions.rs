@@ -12,7 +12,7 @@ use super::changes::{Changed, FindingChange, Transition};
 use super::expectations::SHARED;
 use super::finding_devices::Role;
 use super::findings::{Cause, Finding, Severity, Status};
-use super::incident_title::began;
+use super::incident_title::{began, merged_into};
 use super::steps::ROUTINE;
 use crate::correlate::titles::{counted, site_list};
 use crate::correlate::{DEVICES_MAX, catalogue};
@@ -178,7 +178,7 @@ impl State {
         pending
             .iter()
             .skip(1)
-            .for_each(|merged| self.resolve_cause(&merged.cause, &format!("merged into {id}")));
+            .for_each(|merged| self.resolve_cause(&merged.cause, &merged_into(id)));
         // An impact on care is announced even if the incident was critical before.
         if !is_escalated
             && joining.iter().any(|one| one.rule == RuleName::DevicesSilent)

@@ -48,6 +48,7 @@ pub mod steps;
 pub(super) mod store;
 pub mod suppression_terms;
 pub mod suppressions;
+pub mod triaged;
 pub mod undo;
 pub(super) mod update;
 pub mod usage;

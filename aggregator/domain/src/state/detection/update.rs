@@ -5,6 +5,7 @@
 use wardmesh_common::id::{FindingId, TenantId};
 
 use super::findings::{ASSIGNEE_LENGTH_MAX, Finding, NOTE_LENGTH_MAX, Status};
+use super::triaged::Triaged;
 use super::undo::Retriaged;
 use crate::correlate::has_parts;
 use crate::state::State;
@@ -52,9 +53,8 @@ record!(Triage { findings, status, assignee, note });
 
 impl Triage {
     fn describe(&self) -> String {
-        let status = self.status.map(|status| format!("status={status}"));
-        let assignee = self.assignee.as_ref().map(|name| format!("assignee={name}"));
-        status.into_iter().chain(assignee).collect::<Vec<_>>().join(", ")
+        Triaged { status: self.status, verdict: None, assignee: self.assignee.as_deref() }
+            .to_string()
     }
 }
 

@@ -40,12 +40,7 @@ fn of_rule(fleet: &Fleet, rule: &str) -> Vec<Finding> {
 }
 
 fn alert(key: impl ToString, severity: Severity, seconds: u64) -> Alert {
-    Alert::new(
-        AlertKey::new("test", None, &key.to_string()),
-        severity,
-        "title".to_owned(),
-        at(seconds),
-    )
+    Alert::new(test_key(&key.to_string()), severity, "title".to_owned(), at(seconds))
 }
 
 fn raise(fleet: &mut Fleet, alerts: impl IntoIterator<Item = Alert>) {
@@ -92,9 +87,8 @@ fn a_repeated_report_neither_counts_nor_reopens() {
 #[test]
 fn closed_and_less_severe_findings_make_room() {
     let mut fleet = Fleet::at(&[]);
-    let has = |fleet: &Fleet, key: &str| {
-        fleet.state.finding_of(&tenant(), &AlertKey::new("test", None, key)).is_some()
-    };
+    let has =
+        |fleet: &Fleet, key: &str| fleet.state.finding_of(&tenant(), &test_key(key)).is_some();
     raise(&mut fleet, [alert(0, Severity::Informational, 1)]);
     fleet.now = at(90_000);
     raise(&mut fleet, (1..34_000).map(|key| alert(key, Severity::Informational, 1)));
@@ -103,8 +97,7 @@ fn closed_and_less_severe_findings_make_room() {
         (0..FINDINGS_MAX / 2).map(|key| alert(format!("low {key}"), Severity::Low, 1)),
     );
     assert_eq!(fleet.findings().len(), FINDINGS_MAX);
-    let closed =
-        fleet.state.finding_of(&tenant(), &AlertKey::new("test", None, "low 0")).unwrap().id;
+    let closed = fleet.state.finding_of(&tenant(), &test_key("low 0")).unwrap().id;
     set(&mut fleet, closed, Status::Resolved, "");
     raise(&mut fleet, [alert("next", Severity::Low, 1)]);
     assert!(has(&fleet, "next") && has(&fleet, "0") && !has(&fleet, "low 0"));
@@ -199,4 +192,8 @@ fn triage_survives_the_upgrade() {
     assert!(open.flat_map(|one| one.devices).eq([fleet.device(&station(5)).id]));
     set(&mut fleet, before[0].id, Status::Resolved, "split");
     assert!(fleet.state.notes_of(&before[0]).iter().map(|note| &note.text).eq(["known", "split"]));
+}
+
+fn test_key(key: &str) -> AlertKey {
+    AlertKey { rule: "test".into(), site: None, key: key.into() }
 }

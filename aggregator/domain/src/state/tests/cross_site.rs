@@ -18,7 +18,7 @@ fn rule(station: &str, sights: &[(u8, u64)]) -> Option<String> {
     assert!(findings.len() <= 1, "one row a cause");
     let rule = findings.first().map(|finding| finding.rule.clone());
     let mut names = RULES.iter().flat_map(|rule| rule.names());
-    assert!(rule.iter().all(|rule| names.any(|name| name == rule)), "{rule:?}");
+    assert!(rule.iter().all(|rule| names.any(|name| rule == name)), "{rule:?}");
     rule
 }
 

@@ -44,6 +44,9 @@ struct RiskReason {
     points: i16,
     /// The three most severe causes, and the number of others.
     detail: String,
+    /// `detail` with the display names of its rules or class, if it names any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    display_detail: Option<String>,
     /// For `criticality`: the factor by which it raises the highest possible score.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "1.8")]
@@ -52,10 +55,11 @@ struct RiskReason {
 
 impl From<&Risk<'_>> for RiskView {
     fn from(risk: &Risk<'_>) -> Self {
-        let view = |Reason { factor, points, detail }| RiskReason {
+        let view = |Reason { factor, points, detail, display_detail }| RiskReason {
             factor: factor.as_str(),
             points,
             detail,
+            display_detail,
             multiplier: (factor == Factor::Criticality)
                 .then(|| format!("{:.1}", f64::from(risk.multiplier()) / 10.0)),
         };

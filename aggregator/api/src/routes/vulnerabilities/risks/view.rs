@@ -51,12 +51,26 @@ pub(super) struct RankedDevice<'a> {
     in_effect: InEffect,
     /// Remedies, the most effective first.
     actions: Vec<String>,
+    /// The same remedies, with their kinds.
+    remedies: Vec<DeviceRemedy>,
+}
+
+/// One remedy for one device.
+#[derive(Serialize, ToSchema)]
+struct DeviceRemedy {
+    /// As in `/risks/actions`.
+    #[schema(value_type = String)]
+    kind: Kind,
+    /// The instruction, with the display name of its rule.
+    display_title: String,
 }
 
 impl<'a> RankedDevice<'a> {
     pub(super) fn of(device: &'a Device, absence: Option<Absence<'_>>, risk: &Risk<'_>) -> Self {
         let DeviceSummary { id, name, ip, mac, class } = DeviceSummary::of(device);
         let seen = !is_stand_in(id);
+        let steps = risk.steps();
+        let remedies = || steps.iter().map(|step| &step.remedy);
         Self {
             id: seen.then(|| id.to_string()),
             equipment: risk.assessed.equipment.reference(),
@@ -74,7 +88,13 @@ impl<'a> RankedDevice<'a> {
             sites: device.sites.iter().map(|presence| presence.site.as_str()).collect(),
             risk: risk.into(),
             in_effect: InEffect::of(device, absence, risk),
-            actions: risk.steps().iter().map(|step| step.remedy.instruction(None)).collect(),
+            actions: remedies().map(|remedy| remedy.instruction(None)).collect(),
+            remedies: remedies()
+                .map(|remedy| DeviceRemedy {
+                    kind: remedy.kind,
+                    display_title: remedy.display_title(),
+                })
+                .collect(),
         }
     }
 }
@@ -102,6 +122,8 @@ pub(super) struct RankedAction {
     noun: String,
     /// The instruction without the number of devices.
     title: String,
+    /// `title` with the display name of its rule.
+    display_title: String,
     /// Points of risk that this action alone removes, summed over the devices.
     reduction: u64,
     /// Highest risk score among the devices.
@@ -148,6 +170,7 @@ impl RankedAction {
             listed: action.listed,
             noun: action.noun(),
             title: remedy.instruction(None),
+            display_title: remedy.display_title(),
             reduction: (action.reduction + 5) / 10,
             max_risk: action.tally.max_score,
             urgency: action.urgency.map(Urgency::as_str),

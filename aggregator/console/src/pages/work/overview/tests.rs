@@ -52,7 +52,7 @@ async fn no_vulnerable_device_is_not_shown_without_the_unchecked_ones() {
         .on("GET /figures", figures)
         .on(
             "GET /risks/actions",
-            json!({ "data": [{ "title": MARKUP, "devices": 12, "listed": 3, "noun": "infusion pump" }] }),
+            json!({ "data": [{ "display_title": MARKUP, "devices": 12, "listed": 3, "noun": "infusion pump" }] }),
         )
         .on(
             "GET /detection/coverage",

@@ -1,7 +1,6 @@
 //! The overview's comparison with a week ago: the figures that changed, and the devices behind one of them.
 
 use crate::figures::{Figures, WEEK_AGO};
-use crate::pages::in_words;
 use crate::prelude::*;
 
 /// The figures of which more is better. A rise of any other is worse, unless it is in [`NEUTRAL`].
@@ -56,7 +55,7 @@ fn device_row(page: &Page, change: &Value) -> Html {
                     @for part in place.iter().filter(|part| !part.is_empty()) { " · " (part) }
                 }
             }
-            td { (ui::risk(&device["risk"])) @if let Some(reason) = reason { small { (in_words(reason["detail"].text())) } } }
+            td { (ui::risk(&device["risk"])) @if let Some(reason) = reason { small { (ui::risk_reason(reason)) } } }
         }
     }
 }

@@ -344,12 +344,12 @@ fn version_2() -> Vec<Action> {
         }),
         Intent::Alerts(Alerts {
             raise: vec![Alert::new(
-                AlertKey::new("a", None, "b"),
+                AlertKey { rule: "a".into(), site: None, key: "b".into() },
                 Severity::High,
                 "c".into(),
                 Timestamp::EPOCH,
             )],
-            clear: vec![AlertKey::new("d", "a".parse().ok(), "")],
+            clear: vec![AlertKey { rule: "d".into(), site: "a".parse().ok(), key: String::new() }],
         }),
         Intent::Triage(Triage {
             findings: vec![Default::default()],

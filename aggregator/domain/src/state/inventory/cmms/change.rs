@@ -56,15 +56,20 @@ pub struct Join {
 
 record!(Join { key, device, serial });
 
+impl ListChange {
+    fn audit_detail(&self) -> String {
+        format!("list {}: {} entries set, {} removed", self.list, self.set.len(), self.remove.len())
+    }
+
+    /// The one reader of its audit entry's detail. Returns the list's name, and the text that counts the entries.
+    pub fn read_audit_detail(detail: &str) -> Option<(&str, &str)> {
+        detail.strip_prefix("list ")?.rsplit_once(": ")
+    }
+}
+
 pub(in crate::state) const CHANGE: Handler<ListChange> = Handler {
     apply: |state, call, change| state.change_list(call.actor.tenant, change, call.effects),
-    audit: Some(|ListChange { list, set, remove, .. }| {
-        (
-            "import",
-            "equipment".to_owned(),
-            format!("list {list}: {} entries set, {} removed", set.len(), remove.len()),
-        )
-    }),
+    audit: Some(|change| ("import", "equipment".to_owned(), change.audit_detail())),
     scope: |_| Scope::Tenant,
 };
 
@@ -295,6 +300,21 @@ impl State {
             values.iter_mut().for_each(|(_, value)| value.clear());
             let label = Label { device: device.id, expected: Vec::new(), speaker, values };
             let _ = self.label(tenant, &label, effects);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::ListChange;
+
+    #[test]
+    fn a_list_is_read_back_from_its_audit_entry() {
+        for list in ["default", "site:north", "site:north:loan pool"] {
+            let change = ListChange { list: list.to_owned(), ..ListChange::default() };
+            let detail = change.audit_detail();
+            let counts = "0 entries set, 0 removed";
+            assert_eq!(ListChange::read_audit_detail(&detail), Some((list, counts)));
         }
     }
 }

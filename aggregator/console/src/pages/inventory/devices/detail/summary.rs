@@ -75,21 +75,21 @@ async fn remedies(page: &Page, device: &Value) -> Result<Html, Failure> {
         .get(ranking.with("mac", device["macs"][0].text()).with("ip", device["ips"][0].text()))
         .await?;
     let own = ranking.items().iter().find(|row| row["equipment"] == device["id"]);
-    let actions = own.map(|row| row["actions"].items()).unwrap_or_default();
+    let actions = own.map(|row| row["remedies"].items()).unwrap_or_default();
     let recalls =
         page.optional(Link::api("/recalls").with("device", id).with("open", true)).await?;
     let work =
         page.optional(Link::api("/work-items").with("device", id).with("status", "open")).await?;
     let tab = |name| page.link("/devices").join(id).with("tab", name);
-    let target = |action: &str| match action.split(' ').next() {
-        Some("Investigate") => Link::console("/findings").with("device", id),
-        Some("Update" | "Apply" | "Check") => tab("exposures"),
-        Some("Upgrade") => tab("software"),
+    let target = |remedy: &Value| match remedy["kind"].text() {
+        "investigate" => Link::console("/findings").with("device", id),
+        "update" | "mitigate" | "verify" => tab("exposures"),
+        "replace" => tab("software"),
         _ if device["seen"] == false => tab("software"),
         _ => tab("peers"),
     };
     let list = html! {
-        @for action in actions { li { a href=(target(action.text())) { (crate::pages::in_words(action.text())) } } }
+        @for action in actions { li { a href=(target(action)) { (ui::remedy_title(action)) } } }
         @for recall in recalls.items() { li { a href=(page.link("/recalls").join(recall["id"].text())) { "Check it against recall " (recall["id"].text()) } } }
     };
     let assigned = html! { @for item in work.items() { p { "Work " (item["id"].number()) ": " (crate::pages::work::link(page, item)) } } };
@@ -114,9 +114,11 @@ fn risk(risk: &Value, gap: Html) -> Html {
         .columns(&["Reason"])
         .numbers(&["Points"])
         .empty("No known risk factors", "");
-    let reasons = reasons.rows(risk["reasons"].items(), |reason| html! {
-        td.wide { (factor(reason["factor"].text())) small { (crate::pages::in_words(reason["detail"].text())) } }
-        td.num { b { (format!("{:+}", reason["points"].as_i64().unwrap_or_default())) } }
+    let reasons = reasons.rows(risk["reasons"].items(), |reason| {
+        html! {
+            td.wide { (factor(reason["factor"].text())) small { (ui::risk_reason(reason)) } }
+            td.num { b { (format!("{:+}", reason["points"].as_i64().unwrap_or_default())) } }
+        }
     });
     ui::card(
         "Risk",
