@@ -242,6 +242,10 @@ impl Fleet {
         apply_next(&mut self.state, &Command::new(self.now, action))
     }
 
+    pub fn baseline_rows(&self) -> usize {
+        self.state.tables.baseline.len()
+    }
+
     pub fn decide(&mut self, intent: Intent) -> Receipt {
         let (tenant, by, reason) = (tenant(), "admin".to_owned(), String::new());
         self.apply(Action::Decide(Decision { tenant, by, reason, intent })).receipt

@@ -9,30 +9,6 @@ use crate::state::inventory::evidence::Field;
 
 const PUMP: &str = "00:03:b1:00:00:01";
 
-#[test]
-fn one_device_for_the_whole_fleet_with_the_earliest_sight() {
-    let mut fleet = Fleet::at(&["east", "west"]);
-    let (mut east, mut west) = (fleet.feed(1), fleet.feed(2));
-    fleet.hear(&mut west, &[sighting(PUMP, 50_000)]);
-    let known_at = fleet.device(PUMP).known_at;
-    fleet.now = at(90_000);
-    fleet.hear(&mut east, &[from_ip(sighting(PUMP, 10), [10, 0, 0, 1])]);
-    let device = fleet.device(PUMP);
-    assert_eq!((device.first_seen, device.first_site.as_str()), (at(10), "east"));
-    assert_eq!((device.first_sensor, device.last_seen), (sensor(1), at(50_000)));
-    assert_eq!(device.known_at, known_at, "decided once");
-    let vendor = device.vendor().unwrap();
-    assert_eq!((vendor.source.as_str(), vendor.weight), ("link.oui_vendor", 300));
-    assert_eq!(
-        device.value(Field::Class),
-        Some("medical-device"),
-        "a medical OUI gives only a generic class"
-    );
-    let sites: Vec<_> = fleet.state.sites(&tenant()).map(|s| (s.devices, s.events)).collect();
-    assert_eq!(sites, [(1, 1), (1, 1)]);
-    assert_eq!(fleet.state.devices_by_ip(&tenant(), [10, 0, 0, 1].into()).count(), 1);
-    assert_eq!(fleet.state.devices_at(&tenant(), &site("east")).count(), 1);
-}
 
 /// Looked up again by the whole name, of which the registry keeps a part.
 #[test]

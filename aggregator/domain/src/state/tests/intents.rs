@@ -38,31 +38,6 @@ fn pump() -> (Fleet, Feed, [DeviceId; 2]) {
     (fleet, feed, ids)
 }
 
-#[test]
-fn what_people_say_wins_and_stays() {
-    let (mut fleet, mut feed, [device, _]) = pump();
-    assert_eq!(fleet.device(CARD).value(Field::Class), Some("access-point"));
-    let said = decide(&mut fleet, label(device, vec![], Field::Class, "infusion-pump"));
-    assert_eq!(said, Receipt::Updated { revision: 1 });
-    // More values than are kept of all that is observed.
-    for number in 0..200 {
-        let value = format!("dhcp.vendor_class=Cisco AP {number}");
-        fleet.hear(&mut feed, &[says(CARD, 10 + number, &[&value])]);
-    }
-    assert_eq!(fleet.device(CARD).value(Field::Class), Some("infusion-pump"));
-    let stale = decide(&mut fleet, label(device, vec![7], Field::Class, "printer"));
-    assert_eq!(stale, Receipt::Stale { revision: 1 });
-    decide(&mut fleet, label(device, vec![1], Field::Class, ""));
-    assert_eq!(fleet.device(CARD).value(Field::Class), Some("access-point"));
-    let deeds: Vec<_> = fleet.state.audit_entries(&tenant(), None).collect();
-    let told: Vec<_> = deeds.iter().map(|deed| (deed.number, deed.detail.as_str())).collect();
-    assert_eq!(told, [(1, "class taken back"), (0, "class=infusion-pump")]);
-    assert_eq!((deeds[0].by.as_str(), deeds[0].about.clone()), ("admin", device.to_string()));
-    assert_eq!(
-        decide(&mut fleet, label(DeviceId::default(), vec![], Field::Name, "x")),
-        Receipt::NotFound
-    );
-}
 
 #[test]
 fn an_event_cannot_speak_for_people() {

@@ -1,14 +1,15 @@
 //! The learning period, new routed devices, and the ageing of first-seen rows.
 
 use wardmesh_common::event::Event;
+use wardmesh_domain::state::command::{Action, Command};
+use wardmesh_domain::state::detection::baseline::BASELINE_MAX;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::testkit::*;
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::settings::LearningPeriod;
 
-use super::super::command::{Action, Command};
-use super::super::detection::baseline::BASELINE_MAX;
-use super::super::intents::Intent;
-use super::super::testkit::*;
 use super::deviations::{DAY, PUMP, expect, found, hear, pump, settle, speaks, watched_at_v4};
-use crate::state::detection::findings::Severity;
-use crate::state::detection::settings::LearningPeriod;
+use crate::testkit::fleet_of_version;
 
 const RULE: &str = "new-outside-peer";
 
@@ -67,8 +68,8 @@ fn a_flood_of_addresses_neither_stops_detection_nor_erases_the_baseline() {
     expect(&fleet, RULE, 0);
     call(&mut fleet, &mut feed, 9, [9, 9, 9, 9], &[]);
     expect(&fleet, RULE, 1);
-    assert!(fleet.state.tables.baseline.len() <= BASELINE_MAX);
-    assert_eq!(fleet.state.core.findings_refused, 0);
+    assert!(fleet.baseline_rows() <= BASELINE_MAX);
+    assert_eq!(fleet.state.findings_refused(), 0);
 }
 
 #[test]
@@ -93,7 +94,7 @@ fn a_nameless_pool_is_low_and_another_network_is_not() {
 
 #[test]
 fn the_upgrade_keeps_the_baseline_and_what_was_about_to_be_reported() {
-    let mut fleet = Fleet::of_version(1, &["east"]);
+    let mut fleet = fleet_of_version(1, &["east"]);
     let mut feed = fleet.feed(1);
     fleet.hear(&mut feed, &[pump(PUMP, 1)]);
     call(&mut fleet, &mut feed, 2, [8, 8, 8, 8], &[]);

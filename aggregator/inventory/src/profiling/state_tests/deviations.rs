@@ -1,16 +1,17 @@
 //! What is new is told once, after it settled: when it fires, when it just does not, late events, and after a restart.
 
 use wardmesh_common::event::{Counter, Event, EventKind, Peer};
+use wardmesh_domain::state::State;
+use wardmesh_domain::state::command::{Action, UpdateFinding};
+use wardmesh_domain::state::intents::{Decision, Intent};
+use wardmesh_domain::state::testkit::*;
+use wardmesh_domain::mud::Allowed;
+use wardmesh_domain::state::detection::findings::{Finding, Status};
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::labels::{Label, Speaker};
+use wardmesh_domain::state::resources::v1::policies::Policy;
 
-use super::super::State;
-use super::super::command::{Action, UpdateFinding};
-use super::super::intents::{Decision, Intent};
-use super::super::testkit::*;
-use crate::mud::Allowed;
-use crate::state::detection::findings::{Finding, Status};
-use crate::state::inventory::evidence::Field;
-use crate::state::inventory::labels::{Label, Speaker};
-use crate::state::resources::v1::policies::Policy;
+use crate::testkit::{fleet_at, fleet_of_version};
 
 pub(super) const DAY: u64 = 86_400;
 pub(super) const PUMP: &str = "00:03:b1:00:00:01";
@@ -18,12 +19,12 @@ const OTHER: &str = "00:03:b1:00:00:02";
 
 /// A site that has been watched since the first day, and its feed.
 pub(super) fn watched() -> (Fleet, Feed) {
-    watch(Fleet::at(&["east", "west"]))
+    watch(fleet_at(&["east", "west"]))
 }
 
 /// The same at the last version whose `apply` raises `new-service` and `new-outside-peer`.
 pub(super) fn watched_at_v4() -> (Fleet, Feed) {
-    watch(Fleet::of_version(4, &["east", "west"]))
+    watch(fleet_of_version(4, &["east", "west"]))
 }
 
 fn watch(mut fleet: Fleet) -> (Fleet, Feed) {
@@ -264,7 +265,7 @@ fn what_a_policy_does_not_allow_is_told() {
 
 #[test]
 fn one_of_many_equal_devices_that_differs_is_found_and_let_go() {
-    let mut fleet = Fleet::at(&["east", "west"]);
+    let mut fleet = fleet_at(&["east", "west"]);
     let mut feeds = [fleet.feed(1), fleet.feed(2)];
     let equal = |number: u64, seconds, protocol: &'static str| {
         let station = format!("00:03:b1:00:01:{number:02x}");
@@ -295,7 +296,7 @@ fn one_of_many_equal_devices_that_differs_is_found_and_let_go() {
 
 #[test]
 fn equal_devices_differ_by_their_role_and_by_what_they_move_of_late() {
-    let mut fleet = Fleet::at(&["east", "west"]);
+    let mut fleet = fleet_at(&["east", "west"]);
     let mut feeds = [fleet.feed(1), fleet.feed(2)];
     let station = |number: u64| format!("00:03:b1:00:01:{number:02x}");
     let flow = |number: u64, seconds, megabytes: u64| {

@@ -1,14 +1,15 @@
 //! Each routine operation beside the same act by a stranger.
 
 use wardmesh_common::event::{Event, EventKind, Peer};
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::testkit::*;
+use wardmesh_domain::state::detection::findings::Severity::{self, High, Informational, Low, Medium};
+use wardmesh_domain::state::detection::settings::{Authorisation, HostRole};
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::labels::{Label, Speaker};
 
-use super::super::intents::Intent;
-use super::super::testkit::*;
 use super::deviations::{DAY, PUMP, expect, found, hear, settle, speaks, watched};
-use crate::state::detection::findings::Severity::{self, High, Informational, Low, Medium};
-use crate::state::detection::settings::{Authorisation, HostRole};
-use crate::state::inventory::evidence::Field;
-use crate::state::inventory::labels::{Label, Speaker};
+use crate::testkit::fleet_at;
 
 const STRANGER: &str = "00:14:22:00:00:66";
 const FIREWALL: &str = "00:09:0f:09:00:02";
@@ -149,7 +150,7 @@ fn only_a_known_server_that_is_answered_counts_as_monitoring() {
 #[test]
 fn a_virtual_or_dock_mac_at_two_sites_is_no_clone() {
     for (station, expected) in [(FIREWALL, Low), (DOCK, Low), (PUMP, High)] {
-        let mut fleet = Fleet::at(&["east", "west"]);
+        let mut fleet = fleet_at(&["east", "west"]);
         for number in [1, 2] {
             fleet.hear(&mut fleet.feed(number), &[sighting(station, 10), sighting(station, 300)]);
         }
