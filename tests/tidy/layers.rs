@@ -121,10 +121,9 @@ const DOMAIN: Layers = &[
 
 /// `http` serves the routes, which use its problems and parameters.
 const API: Layers = &[
-    ("drill_scripts", &[]),
     ("tls", &[]),
-    ("routes", &["drill_scripts", "http"]),
-    ("http", &["drill_scripts", "routes", "tls"]),
+    ("routes", &["http"]),
+    ("http", &["routes", "tls"]),
     ("startup", &["http", "tls"]),
     ("shared", &["http"]),
 ];

@@ -36,7 +36,9 @@ impl Source {
         let path = self.path.trim_end_matches(".rs");
         path.starts_with("tests/")
             || path.split('/').any(|part| {
-                matches!(part, "tests" | "testing" | "testkit") || part.ends_with("_testing")
+                matches!(part, "tests" | "testing" | "testkit")
+                    || part.ends_with("_testing")
+                    || part.ends_with("_tests")
             })
     }
 

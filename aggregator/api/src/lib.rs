@@ -8,7 +8,6 @@
 //!
 //! A resource is a module of `routes`. Registering it there also describes it in the OpenAPI document.
 
-mod drill_scripts;
 pub mod http;
 mod routes;
 mod shared;

@@ -14,53 +14,53 @@ const SCRIPTS: [&str; 3] = [
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Exercise {
-    pub(crate) name: String,
-    pub(crate) title: String,
-    pub(crate) summary: String,
-    pub(crate) lessons: Vec<String>,
+pub struct Exercise {
+    pub name: String,
+    pub title: String,
+    pub summary: String,
+    pub lessons: Vec<String>,
     /// Rules whose guides cover the same ground.
-    pub(crate) guides: Vec<String>,
-    pub(crate) steps: Vec<Step>,
+    pub guides: Vec<String>,
+    pub steps: Vec<Step>,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Step {
+pub struct Step {
     /// The stage of the response, such as `Triage`.
-    pub(crate) phase: String,
-    pub(crate) situation: String,
+    pub phase: String,
+    pub situation: String,
     #[serde(default)]
-    pub(crate) evidence: Vec<Evidence>,
-    pub(crate) question: String,
-    pub(crate) target_seconds: u64,
-    pub(crate) choices: Vec<Choice>,
+    pub evidence: Vec<Evidence>,
+    pub question: String,
+    pub target_seconds: u64,
+    pub choices: Vec<Choice>,
 }
 
 /// A finding or exposure in the participant's queue.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Evidence {
-    pub(crate) severity: String,
-    pub(crate) site: String,
-    pub(crate) title: String,
-    pub(crate) facts: String,
+pub struct Evidence {
+    pub severity: String,
+    pub site: String,
+    pub title: String,
+    pub facts: String,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Choice {
-    pub(crate) text: String,
-    pub(crate) rating: Rating,
+pub struct Choice {
+    pub text: String,
+    pub rating: Rating,
     /// The consequence, shown with the next step.
-    pub(crate) outcome: String,
+    pub outcome: String,
     /// The reason for the rating, shown in the debrief.
-    pub(crate) why: String,
+    pub why: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Rating {
+pub enum Rating {
     Best,
     /// Loses time or evidence.
     Weak,
@@ -70,18 +70,18 @@ pub(crate) enum Rating {
 
 impl Step {
     /// The choices with their letters.
-    pub(crate) fn lettered(&self) -> impl Iterator<Item = (String, &Choice)> {
+    pub fn lettered(&self) -> impl Iterator<Item = (String, &Choice)> {
         ('a'..='z').map(String::from).zip(&self.choices)
     }
 }
 
-pub(crate) fn all() -> &'static [Exercise] {
+pub fn all() -> &'static [Exercise] {
     static ALL: LazyLock<Vec<Exercise>> =
         LazyLock::new(|| SCRIPTS.iter().filter_map(|text| toml::from_str(text).ok()).collect());
     &ALL
 }
 
-pub(crate) fn named(name: &str) -> Option<&'static Exercise> {
+pub fn named(name: &str) -> Option<&'static Exercise> {
     all().iter().find(|exercise| exercise.name == name)
 }
 
@@ -95,10 +95,7 @@ mod tests {
     fn every_step_has_one_best_choice_that_no_fixed_letter_or_length_reveals() {
         for script in SCRIPTS {
             let Exercise { name, steps, guides, .. } = toml::from_str(script).unwrap();
-            assert!(
-                guides.iter().all(|rule| wardmesh_detection::guides::of(rule).is_some()),
-                "{name}"
-            );
+            assert!(guides.iter().all(|rule| crate::guides::of(rule).is_some()), "{name}");
             assert!(steps[0].phase == "Triage" && !steps[0].evidence.is_empty(), "{name}");
             for step in &steps {
                 let rated = |rating| step.choices.iter().filter(|one| one.rating == rating).count();

@@ -26,6 +26,7 @@
 //! ```
 
 pub mod behaviours;
+pub mod drills;
 pub mod findings;
 pub mod guides;
 pub mod hunts;

@@ -45,7 +45,7 @@
 //! Every change is an intent, declared in [`state::intents`] and applied from the log:
 //!
 //! ```
-//! use wardmesh_common::{id::ClusterId, id::TenantId, map::HashKey, time::Timestamp};
+//! use wardmesh_common::{id::ClusterId, id::TenantId, map::HashKey, rule::RuleName, time::Timestamp};
 //! use wardmesh_domain::state::State;
 //! use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
 //! use wardmesh_domain::state::command::{Action, Command};
@@ -55,7 +55,7 @@
 //! let bootstrap = Action::Found { cluster: ClusterId([1; 16]), key: HashKey([2; 16]), admin_token: [3; 32] };
 //! state.apply(1, &Command::new(now, bootstrap));
 //!
-//! let key = AlertKey::new("sink-failing", None, "siem");
+//! let key = AlertKey::new(RuleName::SinkFailing, None, "siem");
 //! let raise = vec![Alert::new(key, Severity::Medium, "Sink 'siem' is failing".into(), now)];
 //! let action = Alerts { raise, clear: Vec::new() }.into_action(TenantId::default_tenant());
 //! state.apply(2, &Command::new(now, action));

@@ -4,9 +4,7 @@ use std::borrow::Cow;
 use std::fmt::Display;
 use std::time::Duration;
 
-use serde::Serialize;
-
-use crate::ToSchema;
+use wardmesh_model::envelope::Fault;
 
 /// The class of an [`Error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,21 +51,6 @@ pub struct Error<K = ErrorKind> {
     pub revision: Option<u64>,
     /// Whether the request needs a newer apply version.
     pub needs_upgrade: bool,
-}
-
-/// A validation error in one part of the request.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct Fault {
-    /// The parameter's name, or a JSON pointer (RFC 6901) into the body.
-    pub pointer: String,
-    /// Description of the error.
-    pub detail: String,
-    /// Maximum allowed value, if a limit was exceeded.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub limit: Option<u64>,
-    /// Requested value, if a limit was exceeded.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub actual: Option<u64>,
 }
 
 impl<K> Error<K> {

@@ -1,57 +1,12 @@
 //! Formats values alike in all responses.
 
-use std::fmt::Display;
 use std::time::Duration;
 
-use serde::Serializer;
 use wardmesh_common::time::Timestamp;
 
 /// RFC 3339 UTC with milliseconds.
 pub fn time(at: Timestamp) -> String {
     at.to_rfc3339_millis()
-}
-
-/// The same where it is written at once, or null.
-pub fn moment<S: Serializer>(
-    at: &(impl Copy + Into<Option<Timestamp>>),
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    match (*at).into() {
-        Some(at) => serializer.serialize_str(at.rfc3339_millis().as_str()),
-        None => serializer.serialize_none(),
-    }
-}
-
-/// Values in the words of their `Display`.
-pub(crate) fn displayed_all<'a, T: Display + 'a, S: Serializer>(
-    values: &'a (impl AsSlice<T> + ?Sized),
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    struct Shown<'a, T>(&'a T);
-    impl<T: Display> serde::Serialize for Shown<'_, T> {
-        fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-            serializer.collect_str(self.0)
-        }
-    }
-    serializer.collect_seq(values.slice().iter().map(Shown))
-}
-
-/// What is a list, or at most one.
-pub trait AsSlice<T> {
-    /// Its values.
-    fn slice(&self) -> &[T];
-}
-
-impl<T> AsSlice<T> for Vec<T> {
-    fn slice(&self) -> &[T] {
-        self
-    }
-}
-
-impl<T> AsSlice<T> for Option<T> {
-    fn slice(&self) -> &[T] {
-        self.as_slice()
-    }
 }
 
 /// The same for a time that may be missing.

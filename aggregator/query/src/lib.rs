@@ -46,9 +46,10 @@
 //! A filter is read once, wherever it came from, and a fault names the parameter:
 //!
 //! ```
-//! use wardmesh_query::{ErrorKind, device_filter};
+//! use wardmesh_query::ErrorKind;
+//! use wardmesh_query::inventory::device_filter;
 //!
-//! let Err(error) = inventory::device_filter::stored("vendr=Acme") else { unreachable!() };
+//! let Err(error) = device_filter::stored("vendr=Acme") else { unreachable!() };
 //! assert_eq!(error.kind, ErrorKind::UnknownParameter);
 //! assert_eq!(error.hint.as_deref(), Some("Did you mean 'vendor'?"));
 //! ```
@@ -83,16 +84,10 @@ use std::any::Any;
 use std::sync::Arc;
 
 use tokio::sync::Semaphore;
-#[cfg(feature = "testkit")]
-use utoipa::ToSchema;
 use wardmesh_common::quota::Shares;
-#[cfg(feature = "testkit")]
-use wardmesh_describe as _;
-#[cfg(not(feature = "testkit"))]
-use wardmesh_describe::ToSchema;
 use wardmesh_inventory::profiling::Library;
 
-pub use error::{Error, ErrorKind, Fault};
+pub use error::{Error, ErrorKind};
 
 use access::SignInSettings;
 use access::denials::Refusals;

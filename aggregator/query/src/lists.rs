@@ -19,7 +19,7 @@ use crate::requester::Requester;
 use crate::view::Pinned;
 use crate::{Error, QueryApi, aside};
 
-mod answer;
+pub mod answer;
 mod connections;
 mod detection_rules;
 mod exposures;
@@ -36,7 +36,7 @@ mod stored;
 mod suggestions;
 mod work_units;
 
-pub use answer::{ListField, ListRow, ListSummary, Listed};
+pub use answer::Listed;
 pub use finding_query::FindingQuery;
 pub use names::stored_terms;
 pub use people::may_list_people;

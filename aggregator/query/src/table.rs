@@ -1,9 +1,9 @@
 //! The column mappings and the report that all imports of tables share.
 
-use serde::Serialize;
 use wardmesh_files::{Choices, Layout};
+use wardmesh_model::tables::{TableColumn, TableLayout};
 
-use crate::{Error, ToSchema};
+use crate::Error;
 
 /// Reads column mappings of the form `FIELD=HEADING`.
 pub fn choices<'a>(
@@ -17,30 +17,8 @@ pub fn choices<'a>(
     Ok(Choices { columns: columns.collect::<Result<_, _>>()?, worksheet })
 }
 
-/// A record of how a table was read.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct TableLayout {
-    /// The columns that were used.
-    columns: Vec<TableColumn>,
-    /// Headings of the columns that were not used.
-    pub(crate) ignored_columns: Vec<String>,
-    /// Skipped lines and assumptions about the file.
-    pub remarks: Vec<String>,
-}
-
-/// A column and the field that it fills.
-#[derive(Debug, Serialize, ToSchema)]
-struct TableColumn {
-    /// Field name.
-    field: String,
-    /// Heading in the file.
-    heading: String,
-}
-
-impl From<Layout> for TableLayout {
-    fn from(Layout { columns, ignored_columns, remarks }: Layout) -> Self {
-        let columns =
-            columns.into_iter().map(|(field, heading)| TableColumn { field, heading }).collect();
-        Self { columns, ignored_columns, remarks }
-    }
+pub fn table_layout(Layout { columns, ignored_columns, remarks }: Layout) -> TableLayout {
+    let columns =
+        columns.into_iter().map(|(field, heading)| TableColumn { field, heading }).collect();
+    TableLayout { columns, ignored_columns, remarks }
 }

@@ -7,9 +7,9 @@ use axum::body::{Bytes, to_bytes};
 use axum::extract::{FromRequest, Request};
 use axum::http::{Method, header};
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Deserializer};
 use wardmesh_domain::state::resources::packs::PACK_BYTES_MAX;
 use wardmesh_files::FILE_BYTES_MAX;
+use wardmesh_model::members::Change;
 
 use super::problem::{Problem, kinds};
 use crate::Api;
@@ -73,16 +73,6 @@ impl<T: DeserializeOwned> FromRequest<Api> for LargeBody<T> {
             .map(|body| Self(body, bytes))
             .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))
     }
-}
-
-/// A member of a merge patch (RFC 7396): left out, `null`, or a value.
-pub(crate) type Change<T> = Option<Option<T>>;
-
-/// `null` is a value, other than nothing.
-pub(crate) fn given<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
-    from: D,
-) -> Result<Change<T>, D::Error> {
-    Option::deserialize(from).map(Some)
 }
 
 /// A file of any importable format, for [`wardmesh_files`] to read.

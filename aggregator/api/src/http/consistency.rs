@@ -7,9 +7,10 @@ use axum::http::{HeaderName, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use wardmesh_common::id::NodeId;
+use wardmesh_model::envelope::{List, Meta, Page};
 
 use super::choices::{Consistencies, not_among};
-use super::page::{LIMIT_DEFAULT, List, LongPage, Meta, Page, Rows, link};
+use super::page::{LIMIT_DEFAULT, LongPage, Rows, link};
 use super::parameters::Asked;
 use super::problem::{Problem, kinds};
 use crate::Api;

@@ -10,21 +10,19 @@ use axum::response::Response;
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use serde::Serialize;
 use wardmesh_common::time::Timestamp;
+use wardmesh_model::envelope::{Meta, Page};
 use wardmesh_query::inventory::device_search::Filter;
 
 use super::consistency::Fresh;
-use super::coverage::CoverageView;
 use super::parameters::Asked;
 use super::problem::{Problem, kinds};
 use crate::Api;
 use crate::access::principal::Principal;
 use crate::backend::Consistency;
-use crate::http::openapi::{IntoParams, ToSchema};
-use crate::query::detection::history::MissingPeriod;
+use crate::http::openapi::IntoParams;
 use crate::query::inventory::device_filter;
 use crate::query::parameters::Parameters;
 use crate::query::requester::Requester;
-use crate::query::system::data_gaps::PeriodWithoutData;
 use crate::query::view::View;
 
 /// Items of a page where the request names no number.
@@ -36,73 +34,9 @@ pub(crate) const LIMIT_MAX: usize = 1_000;
 /// Bytes of a cursor's key. The longest names an entry of an equipment list.
 const KEY_LENGTH_MAX: usize = 320;
 
-/// One page of a list.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct List<T> {
-    /// Items on this page.
-    pub(crate) data: Vec<T>,
-    /// Pagination details.
-    pub(crate) page: Page,
-    /// Freshness and completeness of the response.
-    pub(crate) meta: Meta,
-}
-
 /// Marks a response with more items than [`LIMIT_DEFAULT`].
 #[derive(Clone, Copy)]
 pub(super) struct LongPage;
-
-/// Pagination details.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub(crate) struct Page {
-    /// Cursor of the next page, also in the `Link` header; null on the last page. A short or empty
-    /// page is not necessarily the last.
-    pub(crate) next: Option<String>,
-    /// Maximum number of items per page.
-    pub(crate) limit: usize,
-}
-
-/// Freshness and completeness of the response.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub(crate) struct Meta {
-    /// Time of the command at `applied_index`, by the leader's clock (RFC 3339 UTC, milliseconds).
-    pub(crate) as_of: String,
-    /// The Raft log index up to which all inputs of the response are current.
-    pub(crate) applied_index: u64,
-    /// True if `max_age` allowed an older result while a newer one is being computed; else absent.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    #[schema(required = false)]
-    pub(crate) updating: bool,
-    /// Read consistency: `local`, `leader` or `linearizable`.
-    pub(crate) consistency: &'static str,
-    /// Milliseconds since this node's last contact with the leader; null if there was none.
-    pub(crate) staleness_ms: Option<u64>,
-    /// Sites with incomplete data because a sensor is silent, sees no traffic or is missing. Lists
-    /// all sites after five minutes without leader contact.
-    pub(crate) partial_sites: Vec<String>,
-    /// Start of the time range (inclusive), if any.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) since: Option<String>,
-    /// End of the time range (exclusive), if any.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) until: Option<String>,
-    /// Oldest log index whose events this node can read. Event lists only.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) history_from: Option<u64>,
-    /// Periods from which this page may lack events. Event lists only; absent if there are none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) missing: Vec<MissingPeriod>,
-    /// The periods of the time range for which a site lacks data. Lists of traffic and events only; absent if there are none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schema(required = false)]
-    pub(crate) without_data: Vec<PeriodWithoutData>,
-    /// The devices that were checked, and those that could not be. Lists of exposures, risks and
-    /// recalls only.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) coverage: Option<Box<CoverageView>>,
-    /// For a comparison with an earlier day: the reason that it cannot be made. The empty list then says nothing.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) not_recorded: Option<String>,
-}
 
 /// The parameters of every list.
 #[derive(IntoParams)]

@@ -10,9 +10,10 @@ use axum::body::Body;
 use axum::http::{HeaderValue, Response, StatusCode, header};
 use axum::response::IntoResponse;
 use serde::Serialize;
+use wardmesh_model::envelope::Fault;
 
 use crate::http::openapi::ToSchema;
-use crate::query::{Error, ErrorKind, Fault};
+use crate::query::{Error, ErrorKind};
 
 pub(crate) mod kinds;
 

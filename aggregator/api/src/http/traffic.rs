@@ -3,15 +3,16 @@
 use std::hash::{BuildHasher, Hash};
 
 use wardmesh_common::map::HashKey;
+use wardmesh_model::envelope::Meta;
+use wardmesh_model::system::data_gaps::PeriodWithoutData;
 use wardmesh_store::rollups::{HOUR, Query, Scanned};
 
 use crate::http::openapi::IntoParams;
-use crate::http::page::{Meta, Paging, Taken};
+use crate::http::page::{Paging, Taken};
 use crate::http::problem::Problem;
 use crate::query::Error;
 use crate::query::format::time_of;
 use crate::query::inventory::traffic::rebuilding;
-use crate::query::system::data_gaps::PeriodWithoutData;
 use crate::query::view::View;
 
 #[derive(IntoParams)]

@@ -2,17 +2,17 @@
 
 use futures::future::BoxFuture;
 use wardmesh_domain::state::detection::views::Listing;
+use wardmesh_model::envelope::{Meta, Page};
+use wardmesh_model::lists::{ListKind, ListPage};
+use wardmesh_query::lists::answer::list_field;
 use wardmesh_query::lists::language::Type;
 use wardmesh_vulnerabilities::exposures::Selection;
 
-use super::detection::findings::FindingView;
 use crate::http::openapi::IntoParams;
-use crate::http::page::{Meta, Page};
-use crate::query::lists::{
-    ListField, ListQuery, ListRow, ListSummary, Want, common_fields, schema,
-};
+use crate::query::lists::{ListQuery, Want, common_fields, schema};
 use crate::query::propose::label;
 use crate::query::{Error, ErrorKind};
+use crate::routes::detection::findings::view::finding_view_for;
 use crate::routes::prelude::*;
 
 operations! {
@@ -29,23 +29,6 @@ operations! {
 
 /// The parts that a row's finding names in `linked`.
 const LINKED_MAX: usize = 64;
-
-/// A kind of row.
-#[derive(Serialize, ToSchema)]
-struct ListKind {
-    /// The last segment of its path.
-    name: &'static str,
-    /// The filter of a request without one.
-    filter: &'static str,
-    /// Its default sort keys.
-    sort: &'static str,
-    /// Its default columns.
-    columns: &'static str,
-    /// The names of the fields that people ask for most, in that order.
-    common: Vec<&'static str>,
-    /// Its fields. One of the type `device` also has each field of devices, as in `server.class`.
-    fields: Vec<ListField>,
-}
 
 /// List the kinds of rows with their fields
 #[describe(tag = "lists", operation_id = "list_lists", params(PageParameters, ReadParameters), responses((status = 200, body = List<ListKind>)))]
@@ -65,7 +48,7 @@ async fn fields(api: Api, request: ListRequest) -> Reply {
                 .fields
                 .iter()
                 .flat_map(|field| one.path(field.name))
-                .map(|path| ListField::from(&path))
+                .map(|path| list_field(&path))
                 .collect(),
         },
     )
@@ -93,19 +76,6 @@ struct ListParameters {
     query: Option<String>,
     /// Return the terms that complete this text, instead of rows.
     suggest: Option<String>,
-}
-
-/// One page of rows.
-#[derive(Serialize, ToSchema)]
-struct ListPage {
-    /// Rows on this page, in the order of their groups.
-    data: Vec<ListRow>,
-    /// The query as it was understood, and its totals.
-    summary: ListSummary,
-    /// Pagination details.
-    page: Page,
-    /// Freshness and completeness of the response.
-    meta: Meta,
 }
 
 /// Filter, sort and group devices
@@ -205,8 +175,7 @@ fn answer(api: Api, request: ListRequest, listing: Listing) -> BoxFuture<'static
             for row in &mut list.data {
                 let finding = row.id.parse().ok().and_then(|id| state.finding(id));
                 row.finding = finding.and_then(|(one, _)| {
-                    serde_json::to_value(FindingView::for_devices(state, &one, &named, LINKED_MAX))
-                        .ok()
+                    serde_json::to_value(finding_view_for(state, &one, &named, LINKED_MAX)).ok()
                 });
             }
             Ok(fresh.list_with(asked, list, wrap))

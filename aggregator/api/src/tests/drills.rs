@@ -103,7 +103,7 @@ async fn drills_change_no_real_data_and_feed_no_sink() {
         (lists, Change::all(&state).count(), AuditEntry::all(&state).count())
     };
     let before = real_data().await;
-    for exercise in crate::drill_scripts::all() {
+    for exercise in wardmesh_detection::drills::all() {
         for choice in ["a", "b", "c", "d"] {
             let mut drill = start(&client, &exercise.name).await;
             while let Some(step) = drill["step"]["number"].as_u64() {

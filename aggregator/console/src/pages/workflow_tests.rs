@@ -24,7 +24,18 @@ const VIEWS: &[(&str, &str)] = &[
 /// An answer that reads as one resource or as a list, with markup in its texts.
 fn answering(resource: &str) -> FakeApi {
     let texts = [
-        "id", "name", "title", "subject", "reason", "action", "by", "from", "to", "vendor", "site", "display_title",
+        "id",
+        "name",
+        "title",
+        "subject",
+        "reason",
+        "action",
+        "by",
+        "from",
+        "to",
+        "vendor",
+        "site",
+        "display_title",
     ];
     let mut one: Value = texts.into_iter().map(|name| (name, MARKUP)).collect();
     one["status"] = "open".into();

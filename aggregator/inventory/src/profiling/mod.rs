@@ -36,8 +36,6 @@ mod outcome;
 mod shared;
 mod systems;
 #[cfg(test)]
-mod state_tests;
-#[cfg(test)]
 mod tests;
 mod watch;
 mod weighing;

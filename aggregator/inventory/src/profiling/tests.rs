@@ -18,6 +18,11 @@ use wardmesh_domain::state::testkit::*;
 use super::*;
 use crate::testkit::fleet_of_version;
 
+mod baseline;
+mod deviations;
+mod devices;
+mod routine;
+
 const DAY: u64 = 86_400;
 /// Its registrant suggests no class.
 const STATION: &str = "00:1b:1b:00:00:01";

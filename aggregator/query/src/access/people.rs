@@ -3,9 +3,7 @@
 pub mod changes;
 pub mod hand_over;
 mod joins;
-mod row;
-
-pub use row::PersonView;
+pub mod row;
 
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;

@@ -8,6 +8,7 @@ use wardmesh_domain::documents::{
 };
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::documents::{ABSENT, Change};
+use wardmesh_model::system::faults::Fault;
 
 use crate::access::identity::{Labels, account_key, first_id};
 use crate::access::known::Notice;
@@ -17,7 +18,6 @@ use crate::access::principal::{Principal, token_id};
 use crate::access::rights::{self, Rights, Shown};
 use crate::access::stored;
 use crate::requester::Requester;
-use crate::system::faults::Fault;
 use crate::{Error, ErrorKind, QueryApi};
 
 mod second_factor;

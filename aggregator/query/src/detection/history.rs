@@ -3,33 +3,19 @@
 
 use std::sync::Arc;
 
-use serde::Serialize;
 use wardmesh_connectors::clickhouse::coverage::{self, Cause, Missing};
 use wardmesh_connectors::clickhouse::{KeyFilter, Recall, Recalled};
 use wardmesh_detection::hunts::end_of;
+use wardmesh_model::detection::history::MissingPeriod;
 use wardmesh_store::{EventQuery, EventRef, Store, StoredEvent};
 
 use crate::access::principal::Principal;
 use crate::consistency::RETRY;
 use crate::format::{time, time_of};
-use crate::{Error, ErrorKind, QueryApi, ToSchema, aside};
+use crate::{Error, ErrorKind, QueryApi, aside};
 
-/// A period from which events may be missing.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct MissingPeriod {
-    /// Start; null for all earlier time.
-    from: Option<String>,
-    /// End.
-    until: String,
-    /// `unavailable` (ClickHouse does not answer), `incomplete` (it lacks events that it was sent),
-    /// `not-stored` (neither shipped nor backed up) or `expired` (older than the retention period).
-    reason: &'static str,
-}
-
-impl From<Missing> for MissingPeriod {
-    fn from(Missing { from, until, cause }: Missing) -> Self {
-        Self { from: time_of(from), until: time(until), reason: cause.as_str() }
-    }
+pub fn missing_period(Missing { from, until, cause }: Missing) -> MissingPeriod {
+    MissingPeriod { from: time_of(from), until: time(until), reason: cause.as_str() }
 }
 
 impl QueryApi {

@@ -1,12 +1,9 @@
 //! A device as a list shows it: its distinguishing fields, within a size limit.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use serde::Serialize;
-use wardmesh_common::net::{MacAddress, is_link_local};
-use wardmesh_common::time::Timestamp;
+use wardmesh_common::net::is_link_local;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::networks::Network;
@@ -14,21 +11,16 @@ use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::inventory::surroundings::Surroundings;
 use wardmesh_inventory::cmms::unseen::Unseen;
 use wardmesh_inventory::summary::{display_name, unit_id};
+use wardmesh_model::inventory::device_row::{AddressSharing, DeviceRow, RiskView};
+use wardmesh_model::inventory::units::ServiceState;
 use wardmesh_vulnerabilities::exposures::Equipment;
 
-use crate::ToSchema;
-use crate::format::{displayed_all, moment};
-use crate::inventory::units::service::ServiceState;
+use crate::inventory::device_row::attachment::attachment_view;
 
-mod attachment;
-mod in_effect;
-mod risk;
-mod sharing;
-
-pub use attachment::AttachmentView;
-pub use in_effect::InEffect;
-pub use risk::RiskView;
-pub use sharing::AddressSharing;
+pub mod attachment;
+pub mod in_effect;
+pub mod risk;
+pub mod sharing;
 
 /// Bytes of a row beyond which its lists are cut. The values of `category`, `os`, `firmware`, `serial`,
 /// `asset_tag`, `unit_id`, `network`, `zone`, `display_name`, `seen`, `use`, `via`, the service state and `risk` come on top, so that they never displace a site or an address.
@@ -37,197 +29,99 @@ pub const ROW_LENGTH_MAX: usize = 573;
 /// Bytes of a row whose texts are null and lists empty, with ten digits of events.
 const BARE_LENGTH: usize = 339;
 
-/// A device summary; get the device for full details. Unknown values are null or empty.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct DeviceRow<'a> {
-    /// Device ID. It starts with `asset_` if `seen` is false.
-    id: String,
-    /// False for listed equipment that no sensor has seen.
-    seen: bool,
-    #[serde(flatten)]
+pub fn device_row_of<'a>(
+    device: &'a Device,
+    unseen: Option<&Unseen>,
     service: ServiceState,
-    #[serde(flatten)]
-    pub sharing: AddressSharing,
-    /// Device class.
-    class: Option<&'a str>,
-    /// Manufacturer.
-    vendor: Option<&'a str>,
-    /// Model name.
-    model: Option<&'a str>,
-    /// Category: `medical`, `it`, `network`, `building` or `personal`.
-    category: Option<&'a str>,
-    /// Operating system.
-    os: Option<&'a str>,
-    /// Firmware version.
-    firmware: Option<&'a str>,
-    /// Serial number.
-    serial: Option<&'a str>,
-    /// Hospital asset tag, if assigned.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    asset_tag: Option<&'a str>,
-    /// Display name, if assigned.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    name: Option<&'a str>,
-    /// The most readable identifier: the assigned name, a host name, an AE title, the asset tag, the serial number,
-    /// an HL7 unit's name or an address.
-    display_name: String,
-    /// Physical location, if assigned.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    location: Option<&'a str>,
-    /// Criticality, if assigned.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    criticality: Option<&'a str>,
-    /// Lifecycle stage, if assigned.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    lifecycle: Option<&'a str>,
-    /// Sites where the device was seen, in discovery order.
-    sites: Vec<&'a str>,
-    /// MAC addresses.
-    #[serde(serialize_with = "displayed_all")]
-    #[schema(value_type = Vec<String>)]
-    macs: Vec<MacAddress>,
-    /// Observed IP addresses, most recent first.
-    #[serde(serialize_with = "displayed_all")]
-    #[schema(value_type = Vec<String>)]
-    ips: Vec<IpAddr>,
-    /// Hostnames.
-    hostnames: Vec<&'a str>,
-    /// DICOM application entity (AE) titles.
-    ae_titles: Vec<&'a str>,
-    /// HL7 equipment identifier, if that is the device's identity.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    unit_id: Option<&'a str>,
-    /// Whether sites, addresses or names were truncated in this summary.
-    more: bool,
-    /// Whether the device forwards the packets of other hosts.
-    router: bool,
-    /// Whether this is a host outside the tenant's networks, which counts in no total.
-    external: bool,
-    /// Prefix of the configured network that the device is in, if any.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    network: Option<String>,
-    /// Zone of that network, if any.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    zone: Option<&'a str>,
-    /// Time of the earliest event at any site; null if `seen` is false.
-    #[serde(serialize_with = "moment")]
-    #[schema(value_type = Option<String>, required)]
-    first_seen: Option<Timestamp>,
-    /// Time of the latest event; null if `seen` is false.
-    #[serde(serialize_with = "moment")]
-    #[schema(value_type = Option<String>, required)]
-    last_seen: Option<Timestamp>,
-    /// Number of events, deduplicated across sensors.
-    events: u64,
-    /// Risk score and its reasons.
+    network: Option<&'a Network>,
+    around: &'a Surroundings<'_>,
     risk: RiskView,
-    /// The switch port or access point.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    attachment: Option<AttachmentView>,
-    /// Tags.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    tags: Vec<&'a str>,
-    /// Values of custom fields.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    fields: BTreeMap<&'a str, &'a str>,
+) -> DeviceRow<'a> {
+    let mut addresses: Vec<_> = device.held_addresses().collect();
+    addresses.sort_by_key(|address| (is_link_local(address.ip), Reverse(address.last_seen)));
+    let seen = unseen.is_none();
+    let mut row = DeviceRow {
+        id: Equipment::of(device, unseen).reference(),
+        seen,
+        service,
+        sharing: AddressSharing::default(),
+        class: device.value(Field::Class),
+        vendor: device.value(Field::Vendor),
+        display_name: display_name(device),
+        model: device.value(Field::Model),
+        category: device.category().map(Category::as_str),
+        os: device.os(),
+        firmware: device.firmware(),
+        serial: device.value(Field::Serial),
+        asset_tag: device.value(Field::AssetTag),
+        name: device.value(Field::Name),
+        location: around.label(device, Field::Location),
+        attachment: around.attachment.map(attachment_view),
+        tags: around.tags.iter().copied().collect(),
+        fields: around.fields.clone(),
+        criticality: device.value(Field::Criticality),
+        lifecycle: device.value(Field::Lifecycle),
+        sites: device.sites.iter().map(|presence| presence.site.as_str()).collect(),
+        macs: device.macs().collect(),
+        ips: addresses.into_iter().map(|address| address.ip).collect(),
+        hostnames: device.hostnames(),
+        ae_titles: device.ae_titles(),
+        unit_id: unit_id(device).filter(|_| seen),
+        more: false,
+        router: device.router,
+        external: device.is_external(),
+        network: network.map(|network| network.prefix.to_string()),
+        zone: network.map(|network| network.zone.as_str()).filter(|zone| !zone.is_empty()),
+        first_seen: seen.then_some(device.first_seen),
+        last_seen: seen.then_some(device.last_seen),
+        events: device.events,
+        risk,
+    };
+    cut_device_row(&mut row);
+    row
 }
 
-impl<'a> DeviceRow<'a> {
-    pub fn of(
-        device: &'a Device,
-        unseen: Option<&Unseen>,
-        service: ServiceState,
-        network: Option<&'a Network>,
-        around: &'a Surroundings<'_>,
-        risk: RiskView,
-    ) -> Self {
-        let mut addresses: Vec<_> = device.held_addresses().collect();
-        addresses.sort_by_key(|address| (is_link_local(address.ip), Reverse(address.last_seen)));
-        let seen = unseen.is_none();
-        let mut row = Self {
-            id: Equipment::of(device, unseen).reference(),
-            seen,
-            service,
-            sharing: AddressSharing::default(),
-            class: device.value(Field::Class),
-            vendor: device.value(Field::Vendor),
-            display_name: display_name(device),
-            model: device.value(Field::Model),
-            category: device.category().map(Category::as_str),
-            os: device.os(),
-            firmware: device.firmware(),
-            serial: device.value(Field::Serial),
-            asset_tag: device.value(Field::AssetTag),
-            name: device.value(Field::Name),
-            location: around.label(device, Field::Location),
-            attachment: around.attachment.map(AttachmentView::of),
-            tags: around.tags.iter().copied().collect(),
-            fields: around.fields.clone(),
-            criticality: device.value(Field::Criticality),
-            lifecycle: device.value(Field::Lifecycle),
-            sites: device.sites.iter().map(|presence| presence.site.as_str()).collect(),
-            macs: device.macs().collect(),
-            ips: addresses.into_iter().map(|address| address.ip).collect(),
-            hostnames: device.hostnames(),
-            ae_titles: device.ae_titles(),
-            unit_id: unit_id(device).filter(|_| seen),
-            more: false,
-            router: device.router,
-            external: device.is_external(),
-            network: network.map(|network| network.prefix.to_string()),
-            zone: network.map(|network| network.zone.as_str()).filter(|zone| !zone.is_empty()),
-            first_seen: seen.then_some(device.first_seen),
-            last_seen: seen.then_some(device.last_seen),
-            events: device.events,
-            risk,
+/// Appends the row as JSON. Not generic, so that this crate compiles it, for speed.
+pub fn write_device_row<'a>(row: &DeviceRow<'a>, text: &mut Vec<u8>) -> serde_json::Result<()> {
+    serde_json::to_writer(text, row)
+}
+
+/// Leaves out the last of the longest list until the row fits; one of each stays.
+fn cut_device_row<'a>(row: &mut DeviceRow<'a>) {
+    let mut length = row_length(row);
+    while length > ROW_LENGTH_MAX {
+        let lists = [row.sites.len(), row.ips.len(), row.hostnames.len(), row.ae_titles.len()];
+        let longest = lists.iter().enumerate().max_by_key(|(_, count)| **count);
+        let Some((at, 2..)) = longest.map(|(at, count)| (at, *count)) else { return };
+        let left_out = match at {
+            0 => row.sites.pop().map(quoted),
+            1 => row.ips.pop().map(shown),
+            2 => row.hostnames.pop().map(quoted),
+            _ => row.ae_titles.pop().map(quoted),
         };
-        row.cut();
-        row
+        row.more = true;
+        length -= left_out.unwrap_or(length);
     }
+}
 
-    /// Appends the row as JSON. Not generic, so that this crate compiles it, for speed.
-    pub fn write(&self, text: &mut Vec<u8>) -> serde_json::Result<()> {
-        serde_json::to_writer(text, self)
-    }
-
-    /// Leaves out the last of the longest list until the row fits; one of each stays.
-    fn cut(&mut self) {
-        let mut length = self.length();
-        while length > ROW_LENGTH_MAX {
-            let lists =
-                [self.sites.len(), self.ips.len(), self.hostnames.len(), self.ae_titles.len()];
-            let longest = lists.iter().enumerate().max_by_key(|(_, count)| **count);
-            let Some((at, 2..)) = longest.map(|(at, count)| (at, *count)) else { return };
-            let left_out = match at {
-                0 => self.sites.pop().map(quoted),
-                1 => self.ips.pop().map(shown),
-                2 => self.hostnames.pop().map(quoted),
-                _ => self.ae_titles.pop().map(quoted),
-            };
-            self.more = true;
-            length -= left_out.unwrap_or(length);
-        }
-    }
-
-    /// Bytes that count towards [`ROW_LENGTH_MAX`], or a few more.
-    fn length(&self) -> usize {
-        let words = [self.class, self.vendor, self.model].into_iter().flatten();
-        let lists = [&self.sites, &self.hostnames, &self.ae_titles].into_iter().flatten().copied();
-        let texts: usize = words.chain(lists).map(quoted).sum();
-        let macs = self.macs.len() * "\"00:00:00:00:00:00\",".len();
-        let given = [
-            ("name", self.name),
-            ("location", self.location),
-            ("criticality", self.criticality),
-            ("lifecycle", self.lifecycle),
-        ];
-        let given = given.into_iter().filter_map(|(key, value)| Some(quoted(key) + quoted(value?)));
-        BARE_LENGTH
-            + texts
-            + macs
-            + given.sum::<usize>()
-            + self.ips.iter().copied().map(shown).sum::<usize>()
-    }
+/// Bytes that count towards [`ROW_LENGTH_MAX`], or a few more.
+fn row_length<'a>(row: &DeviceRow<'a>) -> usize {
+    let words = [row.class, row.vendor, row.model].into_iter().flatten();
+    let lists = [&row.sites, &row.hostnames, &row.ae_titles].into_iter().flatten().copied();
+    let texts: usize = words.chain(lists).map(quoted).sum();
+    let macs = row.macs.len() * "\"00:00:00:00:00:00\",".len();
+    let given = [
+        ("name", row.name),
+        ("location", row.location),
+        ("criticality", row.criticality),
+        ("lifecycle", row.lifecycle),
+    ];
+    let given = given.into_iter().filter_map(|(key, value)| Some(quoted(key) + quoted(value?)));
+    BARE_LENGTH
+        + texts
+        + macs
+        + given.sum::<usize>()
+        + row.ips.iter().copied().map(shown).sum::<usize>()
 }
 
 /// A text in quotes, with a comma; what has to be escaped takes more.
@@ -255,10 +149,10 @@ mod tests {
     use super::*;
 
     fn written(device: &Device) -> String {
-        without_risk(&DeviceRow::of(
+        without_risk(&device_row_of(
             device,
             None,
-            ServiceState::of(None),
+            service_state_of(None),
             None,
             &Surroundings::default(),
             RiskView::default(),
@@ -286,10 +180,10 @@ mod tests {
             class: None,
             vendor: None,
             category: None,
-            ..DeviceRow::of(
+            ..device_row_of(
                 &device,
                 None,
-                ServiceState::of(None),
+                service_state_of(None),
                 None,
                 &around,
                 RiskView::default(),

@@ -1,6 +1,5 @@
 //! Imports an equipment list: reads the file, matches its rows to devices and commits the differences.
 
-use serde::Serialize;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::wording::REMOVALS_ADVICE;
 use wardmesh_domain::documents::{ListMapping, Unreadable};
@@ -19,6 +18,7 @@ use wardmesh_inventory::cmms::mapping::{self, Meanings, Usage};
 use wardmesh_inventory::cmms::matching::Known;
 use wardmesh_inventory::cmms::supplement::{Dates, Details, Versions};
 use wardmesh_inventory::cmms::units::Units;
+use wardmesh_model::inventory::equipment_import::{ImportView, RowView, UsageView};
 
 use crate::access::principal::Principal;
 use crate::backend::Consistency;
@@ -26,95 +26,16 @@ use crate::consistency::{RETRY, WAIT_DEFAULT};
 use crate::long_reads::visible_devices;
 use crate::propose::decided;
 use crate::requester::Requester;
-use crate::table::TableLayout;
-use crate::{Error, ErrorKind, QueryApi, ToSchema, aside};
+use crate::table::table_layout;
+use crate::{Error, ErrorKind, QueryApi, aside};
 
 mod parts;
 
 /// Entries that a refusal names.
 const NAMED_MAX: usize = 20;
 
-/// Result of a CMMS inventory import.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct ImportView {
-    /// Whether this was a dry run that changed nothing.
-    dry_run: bool,
-    /// Name of the list.
-    list: String,
-    /// Number of rows matched to a device.
-    pub matched: usize,
-    /// Number of rows with no matching device.
-    pub unmatched: usize,
-    /// Number of rejected rows.
-    pub refused: usize,
-    /// Number of rows with remarks.
-    pub(crate) remarked: usize,
-    /// Number of new entries.
-    pub added: usize,
-    /// Number of entries with changed values.
-    pub updated: usize,
-    /// Number of entries that already had these values.
-    pub unchanged: usize,
-    /// Number of rows whose tags or custom fields changed.
-    #[serde(skip_serializing_if = "is_zero")]
-    annotated: usize,
-    /// The names of the entries that a connector keeps although they are not in the file.
-    #[serde(skip)]
-    pub kept: Vec<String>,
-    /// In a dry run: the import would stop without `allow_removals`.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    needs_allow_removals: bool,
-    /// Number of entries that are not in the file and are removed from the list.
-    pub removed: usize,
-    /// Asset tag, serial number or MAC address of each removed entry.
-    pub removed_entries: Vec<String>,
-    #[serde(flatten)]
-    pub layout: TableLayout,
-    /// The most frequent statuses that are not among the usual ones, if there are any.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    statuses: Vec<UsageView>,
-    /// The most frequent descriptions that suggest no class, if there are any.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    descriptions: Vec<UsageView>,
-    /// Result for each row.
-    pub rows: Vec<RowView>,
-}
-
-/// A status or description in a list, and its meaning.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = ListedText)]
-struct UsageView {
-    /// The text in the file.
-    text: String,
-    /// Number of rows with this text.
-    rows: usize,
-    /// The meaning that `status` or `class` has given it, in this import or an earlier one.
-    meaning: Option<String>,
-}
-
-impl From<Usage> for UsageView {
-    fn from(Usage { text, rows, meaning }: Usage) -> Self {
-        Self { text, rows, meaning }
-    }
-}
-
-/// Import result for one row.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = ImportedRow)]
-pub struct RowView {
-    /// Line in the file, counted from 1.
-    pub line: u64,
-    /// Result: `matched`, `unmatched` (no such device was observed) or `refused`.
-    status: &'static str,
-    /// Identifier that matched: `serial`, `asset_tag`, `mac`, `hostname` or `ip`.
-    matched_by: Option<&'static str>,
-    /// ID of the matched device.
-    pub device: Option<String>,
-    /// Reasons for rejecting the row.
-    pub errors: Vec<String>,
-    /// Ignored cells and doubts, if there are any.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub remarks: Vec<String>,
+pub(crate) fn usage_view(Usage { text, rows, meaning }: Usage) -> UsageView {
+    UsageView { text, rows, meaning }
 }
 
 /// How much of the stored list an import may remove.
@@ -149,10 +70,6 @@ pub async fn run(
     })
     .await??;
     Ok((commit_list(api, asked, intents).await?, view))
-}
-
-const fn is_zero(count: &usize) -> bool {
-    *count == 0
 }
 
 /// The options of an import.
@@ -258,7 +175,7 @@ impl Request {
         let [matched, unmatched, refused] = ["matched", "unmatched", "refused"]
             .map(|status| lines.iter().filter(|line| line.status() == status).count());
         let remarked = lines.iter().filter(|line| !line.remarks.is_empty()).count();
-        let rows = RowView::select(&lines, self.max_rows);
+        let rows = select_rows(&lines, self.max_rows);
         let (annotated, values) = changed_values(&lines, |key| state().listed_values(key));
         let mut plan = Plan::new(&lists, tenant, &self.list, lines);
         let missing = plan.removed.len();
@@ -319,9 +236,9 @@ impl Request {
             needs_allow_removals: !losses.is_empty(),
             removed: plan.removed.len(),
             removed_entries,
-            layout: layout.into(),
-            statuses: statuses.into_iter().map(UsageView::from).collect(),
-            descriptions: descriptions.into_iter().map(UsageView::from).collect(),
+            layout: table_layout(layout),
+            statuses: statuses.into_iter().map(usage_view).collect(),
+            descriptions: descriptions.into_iter().map(usage_view).collect(),
             rows,
         };
         if self.dry_run {
@@ -380,22 +297,20 @@ pub fn removal(
     parts::marked(&api.view_of(principal), (lists, tenant), name, intents.concat())
 }
 
-impl RowView {
-    fn select(lines: &[Line], most: usize) -> Vec<Self> {
-        let mut lines: Vec<_> = lines.iter().collect();
-        lines.sort_by_key(|line| (line.errors.is_empty(), line.remarks.is_empty()));
-        lines.truncate(most);
-        lines.sort_by_key(|line| line.line);
-        let view = |line: &Line| Self {
-            line: line.line as u64,
-            status: line.status(),
-            matched_by: line.matched_by,
-            device: line.listed.device.map(|device| device.to_string()),
-            errors: line.errors.clone(),
-            remarks: line.remarks.clone(),
-        };
-        lines.into_iter().map(view).collect()
-    }
+fn select_rows(lines: &[Line], most: usize) -> Vec<RowView> {
+    let mut lines: Vec<_> = lines.iter().collect();
+    lines.sort_by_key(|line| (line.errors.is_empty(), line.remarks.is_empty()));
+    lines.truncate(most);
+    lines.sort_by_key(|line| line.line);
+    let view = |line: &Line| RowView {
+        line: line.line as u64,
+        status: line.status(),
+        matched_by: line.matched_by,
+        device: line.listed.device.map(|device| device.to_string()),
+        errors: line.errors.clone(),
+        remarks: line.remarks.clone(),
+    };
+    lines.into_iter().map(view).collect()
 }
 
 /// Retries for all parts of one import, enough to outlast a change of leader.

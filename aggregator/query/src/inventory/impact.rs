@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::Serialize;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::inventory::attachments::Attachment;
@@ -16,79 +15,24 @@ use wardmesh_inventory::summary::display_name;
 use wardmesh_inventory::utilisation::{
     BEDSIDE, Calendar, DAYS, Load, Signal, Slot, WEEK_HOURS, is_observed_enough,
 };
+use wardmesh_model::inventory::impact::{Affected, Impact};
+use wardmesh_model::inventory::utilisation::NamedUnit;
+use wardmesh_model::system::data_gaps::PeriodWithoutData;
 use wardmesh_store::rollups::Query;
 
 use crate::access::principal::Principal;
 use crate::format::time;
 use crate::inventory::device_search::{Attribute, Filter, Search, Test, UNKNOWN};
-use crate::inventory::utilisation::{NamedUnit, QuietWindow, Unit, rounded, windows};
+use crate::inventory::utilisation::{Unit, named_unit, rounded, windows};
 use crate::requester::Requester;
-use crate::system::data_gaps::{PeriodWithoutData, in_words};
+use crate::system::data_gaps::in_words;
 use crate::view::View;
-use crate::{Error, ErrorKind, QueryApi, ToSchema, aside};
+use crate::{Error, ErrorKind, QueryApi, aside};
 
 const LISTED_MAX: usize = 5_000;
 
 /// Devices that are looked up under one lock of the state.
 const STEP: usize = 256;
-
-/// What an outage would interrupt.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct Impact {
-    /// Name of the server, switch or access point.
-    name: String,
-    /// Its device ID, if it is in the inventory.
-    device: Option<String>,
-    /// Time of the outage.
-    at: String,
-    /// Its local hour of the week, such as `Tue 14:00`.
-    hour: String,
-    /// Time zone of `hour` and `quietest`.
-    tz: String,
-    /// Start of the history.
-    since: String,
-    /// Medical devices that would lose it.
-    medical_devices: usize,
-    /// Those that support life.
-    life_support: usize,
-    /// Those that are usually in use at that hour.
-    usually_in_use: f64,
-    /// Those whose use at that hour is unknown.
-    unknown: u32,
-    /// The quietest spans. A device of unknown use counts as in use.
-    quietest: Vec<QuietWindow>,
-    /// The first 5,000 medical devices: life support first, then the busiest.
-    devices: Vec<Affected>,
-    /// The first 5,000 dependent hosts without a specific class, which may be medical.
-    unidentified: Vec<NamedUnit>,
-    /// True if under a week of traffic is stored, so that an empty answer does not show that nothing depends on it.
-    short_history: bool,
-    /// The periods of the history for which its site lacks data.
-    without_data: Vec<PeriodWithoutData>,
-    /// For a switch, access point or router: the medical devices without a known port, any of which may depend on it.
-    unplaced: usize,
-    /// What could not be checked.
-    not_checked: Vec<String>,
-    /// A warning to show with the answer.
-    caution: &'static str,
-}
-
-/// A medical device that would lose a server, switch or access point.
-#[derive(Debug, Serialize, ToSchema)]
-struct Affected {
-    #[serde(flatten)]
-    device: NamedUnit,
-    /// Device class.
-    class: String,
-    /// Its location.
-    location: Option<String>,
-    /// Whether it supports life.
-    life_support: bool,
-    /// `attached`, `traffic`, or `reported` for a unit whose messages it sends on.
-    through: &'static str,
-    /// The share of observed weeks in which it was in use at that hour, from 0 to 1; null if it was observed too little.
-    usually_in_use: Option<f64>,
-}
 
 /// The server, switch or access point.
 struct Subject {
@@ -235,7 +179,7 @@ fn reach(
         } else if traits.generic || traits.category.is_none() {
             reach.unidentified += 1;
             if reach.unidentified_hosts.len() < LISTED_MAX {
-                reach.unidentified_hosts.push(NamedUnit::of(&device));
+                reach.unidentified_hosts.push(named_unit(&device));
             }
         }
     }
@@ -291,7 +235,7 @@ impl Reach {
         through: &'static str,
     ) {
         self.affected.push(Affected {
-            device: NamedUnit::of(device),
+            device: named_unit(device),
             class: device.value(Field::Class).unwrap_or_default().to_owned(),
             location: view.surroundings(device).label(device, Field::Location).map(str::to_owned),
             life_support: explain(knowledge, device).life_support,

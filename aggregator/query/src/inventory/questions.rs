@@ -23,17 +23,6 @@ pub mod products;
 /// Subjects of one question. Further ones make another question.
 const SUBJECTS_MAX: usize = 200;
 
-pub const KINDS: [&str; 8] = [
-    "shared-address",
-    "zone",
-    "provisional-class",
-    "conflict",
-    "product",
-    look_alikes::KIND,
-    "home",
-    administration::KIND,
-];
-
 /// The write that answers a question.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Write {

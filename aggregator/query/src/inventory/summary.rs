@@ -4,30 +4,14 @@ use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_inventory::cmms::unseen::Unseen;
 use wardmesh_inventory::summary::DeviceSummary;
+use wardmesh_model::inventory::summary::NamedDevice;
 
 use crate::requester::Requester;
 use crate::view::View;
-use crate::{Error, ErrorKind, QueryApi, ToSchema};
+use crate::{Error, ErrorKind, QueryApi};
 
 /// Devices that the error for an ambiguous name lists.
 const CANDIDATES_MAX: usize = 5;
-
-/// A device's ID, name and addresses.
-#[derive(ToSchema)]
-#[schema(as = DeviceSummary)]
-#[expect(dead_code, reason = "describes `DeviceSummary`")]
-pub struct DeviceSummarySchema {
-    /// Device ID.
-    id: String,
-    /// The assigned name, or else a host name, AE title, asset tag, serial number or address.
-    name: String,
-    /// Most recent IP address, preferring IPv4.
-    ip: Option<String>,
-    /// MAC address.
-    mac: Option<String>,
-    /// Device class.
-    class: Option<String>,
-}
 
 impl View<'_> {
     /// `None` if the device is gone or outside the caller's scope.
@@ -104,4 +88,10 @@ fn ambiguous(view: &View<'_>, text: &str, ids: &[DeviceId]) -> Error {
     let list = described.chain(more).collect::<Vec<_>>().join("; ");
     let detail = format!("'{text}' is ambiguous: it matches {} devices. {list}.", ids.len());
     Error::new(ErrorKind::InvalidParameter, detail).hint("Use the device's ID.")
+}
+
+pub fn named_device(DeviceSummary { id, name, ip, mac, class }: DeviceSummary) -> NamedDevice {
+    let ip = ip.map(|ip| ip.to_string());
+    let mac = mac.map(|mac| mac.to_string());
+    NamedDevice { id: id.to_string(), name, ip, mac, class }
 }

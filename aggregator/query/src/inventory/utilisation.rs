@@ -1,6 +1,5 @@
 //! Devices' hours of use, within the caller's tenant and sites.
 
-use serde::Serialize;
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_inventory::classify::Knowledge;
@@ -8,13 +7,14 @@ use wardmesh_inventory::summary::display_name;
 use wardmesh_inventory::utilisation::{
     Calendar, DAYS, Load, Signal, WEEK_HOURS, quietest, uses_tls,
 };
+use wardmesh_model::inventory::utilisation::{NamedUnit, QuietWindow};
 use wardmesh_store::rollups::{HourOfUse, UsageQuery};
 
 use super::traffic::rebuilding;
 use crate::access::principal::Principal;
 use crate::consistency::RETRY;
 use crate::view::View;
-use crate::{Error, ErrorKind, QueryApi, ToSchema};
+use crate::{Error, ErrorKind, QueryApi};
 
 /// Device-hours in memory at once, at four bytes each.
 const HOURS_AT_ONCE: usize = 4 << 20;
@@ -77,34 +77,8 @@ impl QueryApi {
 
 const WINDOWS_MAX: usize = 5;
 
-/// A device by ID and name.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct NamedUnit {
-    /// Device ID.
-    pub id: String,
-    /// Its most recognisable name.
-    pub display_name: String,
-}
-
-impl NamedUnit {
-    pub fn of(device: &Device) -> Self {
-        Self { id: device.id.to_string(), display_name: display_name(device) }
-    }
-}
-
-/// A recurring span with little use.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct QuietWindow {
-    /// Day of the week on which it starts.
-    day: &'static str,
-    /// Local start time.
-    from: String,
-    /// Local end time.
-    to: String,
-    /// Devices that are usually in use in its busiest hour.
-    usually_in_use: f64,
-    /// Devices whose use in that hour is unknown.
-    unknown: u32,
+pub fn named_unit(device: &Device) -> NamedUnit {
+    NamedUnit { id: device.id.to_string(), display_name: display_name(device) }
 }
 
 pub fn windows(

@@ -1,19 +1,18 @@
 //! Selects a table's rows, and words them once for the console, the command line, exports and mail.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use serde::Serialize;
 use serde_json::json;
+use wardmesh_model::lists::{ListField, ListGroup, ListRow, ListSummary, ListTerm};
+use wardmesh_model::system::data_gaps::PeriodWithoutData;
 
 use super::recorded::Recorded;
-use super::suggestions::ListSuggestion;
 use super::{ListQuery, Want};
+use crate::Error;
 use crate::format::time;
 use crate::inventory::device_search::Search;
 use crate::lists::language::{Group, Path, Row, Source, Term, Type, Value};
-use crate::system::data_gaps::PeriodWithoutData;
-use crate::{Error, ToSchema};
 
 /// The largest groups that an answer names, beside those on its page.
 const GROUPS_MAX: usize = 100;
@@ -41,108 +40,14 @@ impl Listed {
     }
 }
 
-/// A list's query as it was understood, and its totals.
-#[derive(Debug, Default, Serialize, ToSchema)]
-pub struct ListSummary {
-    /// Number of rows that pass the filter.
-    pub total: usize,
-    /// The terms in effect, with defaults and translated parameters.
-    terms: Vec<ListTerm>,
-    /// The columns in order.
-    pub columns: Vec<ListField>,
-    /// The sort keys, as `sort` takes them.
-    sort: String,
-    /// The fields that group the rows.
-    group: Vec<ListField>,
-    /// The 100 largest groups and those on this page, the largest first.
-    groups: Vec<ListGroup>,
-    /// Number of all groups.
-    group_count: usize,
-    /// The time zone of the filter and of the cells.
-    pub tz: String,
-    /// If no row passes: the filter with typing errors in its words corrected, which some rows pass.
-    corrected: Option<String>,
-    /// The limits of the records behind the rows, in words.
-    limits: Vec<String>,
-    /// The terms that complete `suggest`.
-    suggestions: Vec<ListSuggestion>,
-}
-
-/// A field of a list.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct ListField {
-    /// Its name in filters, columns, sort keys and groups.
-    pub name: String,
-    /// Its heading.
-    pub label: String,
-    /// Such as `text`, `number`, `time` or `device`.
-    #[serde(rename = "type")]
-    pub(crate) kind: &'static str,
-    /// Its closed set of values, if it has one.
-    choices: Vec<&'static str>,
-    /// Present and true if another field replaces it. It keeps working.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    superseded: Option<bool>,
-}
-
-impl From<&Path> for ListField {
-    fn from(Path { name, label, kind, is_superseded, .. }: &Path) -> Self {
-        Self {
-            name: name.clone(),
-            label: label.clone(),
-            kind: kind.as_str(),
-            choices: kind.choices().to_vec(),
-            superseded: is_superseded.then_some(true),
-        }
+pub fn list_field(Path { name, label, kind, is_superseded, .. }: &Path) -> ListField {
+    ListField {
+        name: name.clone(),
+        label: label.clone(),
+        kind: kind.as_str(),
+        choices: kind.choices().to_vec(),
+        superseded: is_superseded.then_some(true),
     }
-}
-
-/// One term of a filter.
-#[derive(Debug, Serialize, ToSchema)]
-struct ListTerm {
-    /// The term as a filter spells it.
-    text: String,
-    /// Its field; `q` for a search.
-    field: String,
-    /// That field's heading.
-    label: String,
-    /// Its condition in words.
-    words: String,
-    /// Whether it excludes rows.
-    negated: bool,
-}
-
-/// The rows that share some values.
-#[derive(Debug, Serialize, ToSchema)]
-struct ListGroup {
-    /// The terms that select these values.
-    filter: String,
-    /// The value of each field in words; empty for none.
-    words: Vec<String>,
-    /// Number of rows.
-    count: usize,
-    /// The sum of their bytes, if the list has that field.
-    bytes: Option<u64>,
-}
-
-/// One row of a list.
-#[derive(Debug, Default, Serialize, ToSchema)]
-pub struct ListRow {
-    /// Its ID.
-    pub id: String,
-    /// The `filter` of its group; empty without groups.
-    group: String,
-    /// The values of each column, and of the fields in `group` and `with`.
-    #[schema(value_type = Object)]
-    values: BTreeMap<String, Vec<serde_json::Value>>,
-    /// The same as people read them.
-    pub cells: BTreeMap<String, Vec<String>>,
-    /// The IDs of the devices in each column of the type `device`.
-    devices: BTreeMap<String, Vec<String>>,
-    /// With `nested`, the finding as `/findings?max_linked=64` has it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Object>)]
-    pub finding: Option<serde_json::Value>,
 }
 
 fn raw(value: &Value<'_>) -> serde_json::Value {
@@ -234,9 +139,9 @@ impl ListQuery {
             .map(|key| format!("{}{}", if key.is_descending { "-" } else { "" }, key.path.name));
         ListSummary {
             terms: self.terms.iter().map(term).collect(),
-            columns: self.columns.iter().map(ListField::from).collect(),
+            columns: self.columns.iter().map(list_field).collect(),
             sort: Vec::from_iter(sort).join(","),
-            group: self.group.iter().map(ListField::from).collect(),
+            group: self.group.iter().map(list_field).collect(),
             tz: self.context.zone.iana_name().unwrap_or("UTC").to_owned(),
             ..ListSummary::default()
         }

@@ -3,9 +3,10 @@
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::Person;
 use wardmesh_domain::state::resources::credentials::Role;
+use wardmesh_model::access::people::PersonView;
 
 use super::Job;
-use crate::access::people::PersonView;
+use crate::access::people::row::person_view;
 use crate::lists::language::{Cell, Row, Schema};
 use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi};
@@ -71,7 +72,7 @@ pub(super) fn job(api: &QueryApi, requester: &Requester) -> Result<Job, Error> {
         let all_sites = &Vec::from_iter(view.sites().map(|site| site.id.to_string()));
         let people = view.documents::<Person>().collect::<Result<Vec<_>, _>>()?;
         let rows = people.into_iter().map(|one| Shown {
-            person: PersonView::of(&api, &view, &tokens, &one.row.key, one.value),
+            person: person_view(&api, &view, &tokens, &one.row.key, one.value),
             all_sites,
         });
         query.answer_from(&rows.collect(), None)

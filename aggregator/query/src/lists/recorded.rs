@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use wardmesh_common::time::Timestamp;
 use wardmesh_inventory::local_time::local;
+use wardmesh_model::system::data_gaps::PeriodWithoutData;
 use wardmesh_store::rollups::Query;
 
 use super::ListQuery;
 use crate::requester::Requester;
-use crate::system::data_gaps::{PeriodWithoutData, in_words};
+use crate::system::data_gaps::in_words;
 use crate::{Error, QueryApi};
 
 #[derive(Default)]

@@ -2,10 +2,9 @@
 
 use std::cmp::Reverse;
 
-use serde::Serialize;
+use wardmesh_model::lists::ListSuggestion;
 
 use super::{ListQuery, Want, common_fields};
-use crate::ToSchema;
 use crate::inventory::device_search::DEVICES;
 use crate::lists::language::{Path, Source, Type, quoted};
 
@@ -31,19 +30,6 @@ fn has_few_values(path: &Path) -> bool {
         | Type::Product => true,
         _ => SHARED_TEXTS.contains(&path.name.as_str()),
     }
-}
-
-/// A completion of a typed text.
-#[derive(Debug, Serialize, ToSchema)]
-pub(super) struct ListSuggestion {
-    /// A whole term, or the start of one.
-    text: String,
-    /// Its field's heading.
-    label: String,
-    /// Its condition in words; empty for the start of a term.
-    words: String,
-    /// Number of the selected rows that pass it; null for the start of a term.
-    count: Option<usize>,
 }
 
 impl ListQuery {

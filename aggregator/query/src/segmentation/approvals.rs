@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::documents::{ApproverMakers, Approvers, NeedAnswers, Person, all};
 use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 use wardmesh_domain::state::resources::segmentation::Rollout;
+use wardmesh_model::segmentation::approvals::Approver;
 
 use crate::access::identity::Labels;
 use crate::access::origins::{self, union};
@@ -16,7 +16,7 @@ use crate::access::stored;
 use crate::format::given;
 use crate::segmentation::policies::refusal;
 use crate::view::View;
-use crate::{Error, QueryApi, ToSchema};
+use crate::{Error, QueryApi};
 
 impl QueryApi {
     /// Call this before the approval, so that none is stored without its credential.
@@ -126,77 +126,54 @@ fn add(makers: &mut BTreeMap<String, Vec<String>>, approver: &str, found: Vec<St
     makers.insert(approver.to_owned(), union(known, found));
 }
 
-/// One approver of a revision.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct Approver {
-    /// Name in the audit log.
-    by: String,
-    /// The person's own name, if `by` is a person.
-    person: Option<String>,
-    /// The token or session; null for an approval from before apply version 4.
-    credential: Option<String>,
-    /// Creator of that token or of the person's account, or the identity provider.
-    issuer: Option<String>,
-    /// Another approver who made this token, or who invited or reset this person within seven days, directly or through others.
-    issued_by_approver: Option<String>,
-    /// The people and tokens that did so for both this approver and another.
-    shared_issuers: Vec<String>,
-    /// Either finding as a sentence; null if the approver is independent.
-    warning: Option<String>,
-}
-
-impl Approver {
-    pub fn all(view: &View<'_>, policy: &str, rollout: &Rollout) -> Vec<Self> {
-        let Some(approval) = &rollout.approval else { return Vec::new() };
-        let key = NeedAnswers::key(policy, &rollout.site);
-        let mut credentials = view
-            .access_record::<Approvers>(&key)
-            .map(|one| one.value.credentials)
-            .unwrap_or_default();
-        let record = view.access_record::<ApproverMakers>(&key);
-        let makers = record
-            .and_then(|mut one| one.value.revisions.remove(&approval.simulation.revision))
-            .unwrap_or_default();
-        let shown =
-            |name: &str| view.person(name).map_or_else(|| name.to_owned(), |person| person.name);
-        let each = approval.approvers.keys().map(|by| {
-            let (credential, issuers) = credentials.remove(by).unwrap_or_default();
-            let others = || approval.approvers.keys().filter(|other| *other != by);
-            // An approval from 0.4.0 has only its issuers.
-            let own: Vec<_> =
-                makers.get(by).unwrap_or(&issuers).iter().map(|name| name.to_lowercase()).collect();
-            let issued_by_approver = others().find(|other| own.contains(other)).cloned();
-            let unrelated =
-                others().filter(|other| !own.contains(other)).filter_map(|other| makers.get(other));
-            let shared = unrelated
-                .filter(|theirs| !theirs.contains(by))
-                .flatten()
-                .filter(|maker| own.contains(maker));
-            let shared_issuers = union(Vec::new(), shared.cloned());
-            let deed = match view.person(by) {
-                Some(_) if makers.contains_key(by) => {
-                    format!("invited or reset {} within seven days", shown(by))
-                }
-                _ => format!("issued the credential of {}", shown(by)),
-            };
-            let warning = match &issued_by_approver {
-                Some(other) => Some(format!("the approver {} {deed}", shown(other))),
-                None if shared_issuers.is_empty() => None,
-                None => Some(format!(
-                    "'{}' {deed}, and could also act as another approver",
-                    shared_issuers.join("' or '")
-                )),
-            };
-            Self {
-                by: by.clone(),
-                person: view.person(by).map(|person| person.name),
-                credential: given(&credential),
-                issuer: issuers.into_iter().next(),
-                issued_by_approver,
-                shared_issuers,
-                warning,
+pub fn approvers_of(view: &View<'_>, policy: &str, rollout: &Rollout) -> Vec<Approver> {
+    let Some(approval) = &rollout.approval else { return Vec::new() };
+    let key = NeedAnswers::key(policy, &rollout.site);
+    let mut credentials =
+        view.access_record::<Approvers>(&key).map(|one| one.value.credentials).unwrap_or_default();
+    let record = view.access_record::<ApproverMakers>(&key);
+    let makers = record
+        .and_then(|mut one| one.value.revisions.remove(&approval.simulation.revision))
+        .unwrap_or_default();
+    let shown =
+        |name: &str| view.person(name).map_or_else(|| name.to_owned(), |person| person.name);
+    let each = approval.approvers.keys().map(|by| {
+        let (credential, issuers) = credentials.remove(by).unwrap_or_default();
+        let others = || approval.approvers.keys().filter(|other| *other != by);
+        // An approval from 0.4.0 has only its issuers.
+        let own: Vec<_> =
+            makers.get(by).unwrap_or(&issuers).iter().map(|name| name.to_lowercase()).collect();
+        let issued_by_approver = others().find(|other| own.contains(other)).cloned();
+        let unrelated =
+            others().filter(|other| !own.contains(other)).filter_map(|other| makers.get(other));
+        let shared = unrelated
+            .filter(|theirs| !theirs.contains(by))
+            .flatten()
+            .filter(|maker| own.contains(maker));
+        let shared_issuers = union(Vec::new(), shared.cloned());
+        let deed = match view.person(by) {
+            Some(_) if makers.contains_key(by) => {
+                format!("invited or reset {} within seven days", shown(by))
             }
-        });
-        each.collect()
-    }
+            _ => format!("issued the credential of {}", shown(by)),
+        };
+        let warning = match &issued_by_approver {
+            Some(other) => Some(format!("the approver {} {deed}", shown(other))),
+            None if shared_issuers.is_empty() => None,
+            None => Some(format!(
+                "'{}' {deed}, and could also act as another approver",
+                shared_issuers.join("' or '")
+            )),
+        };
+        Approver {
+            by: by.clone(),
+            person: view.person(by).map(|person| person.name),
+            credential: given(&credential),
+            issuer: issuers.into_iter().next(),
+            issued_by_approver,
+            shared_issuers,
+            warning,
+        }
+    });
+    each.collect()
 }

@@ -2,38 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
 use wardmesh_domain::documents::{LastSignIn, Person};
 use wardmesh_domain::state::resources::credentials::Role;
 use wardmesh_domain::state::resources::segmentation::{Revision, Rollout};
+use wardmesh_model::segmentation::consent::Risk;
 use wardmesh_segmentation::warnings::{Sentence, Warning};
 
+use crate::Error;
 use crate::segmentation::policies::refusal;
 use crate::view::View;
-use crate::{Error, ToSchema};
-
-/// A risk that an approver accepts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, ToSchema)]
-#[serde(rename_all = "kebab-case")]
-#[schema(as = AcceptedRisk)]
-pub enum Risk {
-    /// The simulation had fewer than 14 days of traffic.
-    ShortHistory,
-    /// Some needs have no answer, so the rules may block them.
-    OpenNeeds,
-    /// Nobody else can approve at the site.
-    NoSecondApprover,
-}
-
-impl Risk {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::ShortHistory => "short-history",
-            Self::OpenNeeds => "open-needs",
-            Self::NoSecondApprover => "no-second-approver",
-        }
-    }
-}
 
 /// The statements that come with an approval.
 #[derive(Default)]

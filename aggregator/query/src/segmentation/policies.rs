@@ -8,6 +8,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::findings::Finding;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::segmentation::{Draft, PolicyChange, Revision, Step};
+use wardmesh_model::system::data_gaps::PeriodWithoutData;
 use wardmesh_segmentation::block::Block;
 use wardmesh_segmentation::selection::Selection;
 use wardmesh_segmentation::site::Site;
@@ -20,7 +21,6 @@ use crate::inventory::questions::{self, Question};
 use crate::parameters::moment_of;
 use crate::propose::{decided, reason};
 use crate::requester::Requester;
-use crate::system::data_gaps::PeriodWithoutData;
 use crate::view::View;
 use crate::{Error, ErrorKind, QueryApi, aside};
 

@@ -13,6 +13,7 @@ use wardmesh_domain::state::resources::documents::{BODY_BYTES_MAX, Change};
 use wardmesh_domain::state::resources::segmentation::{
     Approval, Approve, Resolution, Revision, Rollout, SoleApproval, Step,
 };
+use wardmesh_model::segmentation::consent::Risk;
 use wardmesh_segmentation::networks::covers_nothing;
 use wardmesh_segmentation::resolve::{refreshed, unbound};
 use wardmesh_segmentation::site::Site;
@@ -20,7 +21,7 @@ use wardmesh_segmentation::site::Site;
 use crate::consistency::WAIT_DEFAULT;
 use crate::propose::{decided, reason};
 use crate::requester::Requester;
-use crate::segmentation::consent::{Consent, Risk};
+use crate::segmentation::consent::Consent;
 use crate::segmentation::policies::refusal;
 use crate::{Error, QueryApi};
 

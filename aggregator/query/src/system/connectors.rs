@@ -1,15 +1,15 @@
 //! One sync of a connector, and its result. Each step compares both sides anew, so an interrupted sync can be repeated.
 
-use serde::{Deserialize, Serialize};
 use wardmesh_connectors::client::Client;
 use wardmesh_domain::state::CONNECTOR;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::inventory::networks::Network;
 use wardmesh_domain::state::resources::connectors::{Connector, Source, Synced};
+use wardmesh_model::system::connectors::SyncResult;
 
 use crate::access::principal::Principal;
 use crate::requester::Requester;
-use crate::{Error, QueryApi, ToSchema, aside};
+use crate::{Error, QueryApi, aside};
 
 mod inventory;
 pub mod threat_feed;
@@ -18,121 +18,57 @@ mod tickets;
 /// The examples of each kind in a result.
 const NAMED_MAX: usize = 20;
 
-/// What a sync changed, or would change.
-#[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
-#[serde(default)]
-pub struct SyncResult {
-    /// The counts in words.
-    summary: String,
-    /// New entries of the equipment list, or new indicators.
-    added: usize,
-    /// Entries with changed values.
-    updated: usize,
-    /// Entries that already had these values.
-    unchanged: usize,
-    /// Entries that the source no longer has.
-    removed: usize,
-    /// Missing entries that were kept, because the source looks incomplete.
-    kept: usize,
-    /// Rows that match an observed device.
-    matched: usize,
-    /// Rows that could not be imported.
-    refused: usize,
-    /// Rows with an ignored cell or a doubt, such as a repeated serial number.
-    remarked: usize,
-    /// New networks.
-    networks_added: usize,
-    /// Networks with changed values.
-    networks_updated: usize,
-    /// NetBox's devices with changed custom fields.
-    written_back: usize,
-    /// Devices that were created in NetBox.
-    staged: usize,
-    /// Changes that NetBox or a ticket system rejected.
-    rejected: usize,
-    /// New tickets.
-    tickets_made: usize,
-    /// Existing tickets whose state was read.
-    tickets_read: usize,
-    /// Tickets that their system no longer shows.
-    tickets_missing: usize,
-    /// Tickets that wait for a later sync.
-    tickets_waiting: usize,
-    /// Comments that were added to tickets.
-    comments: usize,
-    /// ID of a threat feed's hunt.
-    hunt: Option<u64>,
-    /// Up to 20 examples of each kind of change.
-    changes: Vec<String>,
-    /// What was skipped, and up to 20 reasons for refused rows and rejected changes.
-    remarks: Vec<String>,
-    /// In the preview of a TAXII discovery URL or API root, its readable collections.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schema(required = false)]
-    collections: Vec<Offer>,
+fn name_in_result(
+    result: &mut SyncResult,
+    action: &str,
+    names: impl Iterator<Item = impl std::fmt::Display>,
+) {
+    result.changes.extend(names.take(NAMED_MAX).map(|name| format!("{action} {name}")));
 }
 
-/// A readable TAXII collection.
-#[derive(Debug, Deserialize, Serialize, ToSchema)]
-#[schema(as = FeedCollection)]
-struct Offer {
-    /// Its title.
-    title: String,
-    /// The URL to give a connector.
-    url: String,
+fn summarised(result: SyncResult, source: Source) -> SyncResult {
+    let words = |of_list, of_feed| if source == Source::Taxii { of_feed } else { of_list };
+    let counts = [
+        (result.added, words("entries added", "indicators added")),
+        (result.updated, words("entries updated", "indicators updated")),
+        (result.removed, words("entries removed", "indicators removed")),
+        (result.kept, words("missing entries kept", "missing indicators kept")),
+        (result.refused, words("rows refused", "patterns skipped")),
+        (result.remarked, words("rows with remarks", "patterns widened")),
+        (result.networks_added, "networks added"),
+        (result.networks_updated, "networks updated"),
+        (result.written_back, "devices written back"),
+        (result.staged, "devices staged"),
+        (result.tickets_made, "tickets made"),
+        (result.tickets_read, "tickets read"),
+        (result.tickets_missing, "tickets missing"),
+        (result.tickets_waiting, "tickets waiting"),
+        (result.comments, "comments added"),
+        (result.rejected, "changes rejected"),
+        (result.unchanged, words("entries unchanged", "indicators unchanged")),
+    ];
+    let counts: Vec<_> = counts
+        .iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, what)| format!("{what}: {count}"))
+        .collect();
+    let summary = match source {
+        _ if !result.collections.is_empty() => "choose a collection".to_owned(),
+        _ if counts.is_empty() && source.has_tickets() => "no ticket to make or follow".to_owned(),
+        _ if counts.is_empty() => "nothing to import".to_owned(),
+        _ => counts.join(", "),
+    };
+    SyncResult { summary, ..result }
 }
 
-impl SyncResult {
-    fn name(&mut self, action: &str, names: impl Iterator<Item = impl std::fmt::Display>) {
-        self.changes.extend(names.take(NAMED_MAX).map(|name| format!("{action} {name}")));
-    }
-
-    fn summarised(self, source: Source) -> Self {
-        let words = |of_list, of_feed| if source == Source::Taxii { of_feed } else { of_list };
-        let counts = [
-            (self.added, words("entries added", "indicators added")),
-            (self.updated, words("entries updated", "indicators updated")),
-            (self.removed, words("entries removed", "indicators removed")),
-            (self.kept, words("missing entries kept", "missing indicators kept")),
-            (self.refused, words("rows refused", "patterns skipped")),
-            (self.remarked, words("rows with remarks", "patterns widened")),
-            (self.networks_added, "networks added"),
-            (self.networks_updated, "networks updated"),
-            (self.written_back, "devices written back"),
-            (self.staged, "devices staged"),
-            (self.tickets_made, "tickets made"),
-            (self.tickets_read, "tickets read"),
-            (self.tickets_missing, "tickets missing"),
-            (self.tickets_waiting, "tickets waiting"),
-            (self.comments, "comments added"),
-            (self.rejected, "changes rejected"),
-            (self.unchanged, words("entries unchanged", "indicators unchanged")),
-        ];
-        let counts: Vec<_> = counts
-            .iter()
-            .filter(|(count, _)| *count > 0)
-            .map(|(count, what)| format!("{what}: {count}"))
-            .collect();
-        let summary = match source {
-            _ if !self.collections.is_empty() => "choose a collection".to_owned(),
-            _ if counts.is_empty() && source.has_tickets() => {
-                "no ticket to make or follow".to_owned()
-            }
-            _ if counts.is_empty() => "nothing to import".to_owned(),
-            _ => counts.join(", "),
-        };
-        Self { summary, ..self }
-    }
-
-    /// Why the sync needs a person, although the source was read.
-    fn fault(&self) -> Option<String> {
-        match (self.kept, self.rejected) {
-            (0, 0) => None,
-            (0, count) => Some(format!("NetBox rejected {count} changes")),
-            (count, _) => Some(format!(
-                "{count} entries are missing from the source and were kept; if they were deleted, sync with --allow-removals"
-            )),
-        }
+/// Why the sync needs a person, although the source was read.
+fn sync_fault(result: &SyncResult) -> Option<String> {
+    match (result.kept, result.rejected) {
+        (0, 0) => None,
+        (0, count) => Some(format!("NetBox rejected {count} changes")),
+        (count, _) => Some(format!(
+            "{count} entries are missing from the source and were kept; if they were deleted, sync with --allow-removals"
+        )),
     }
 }
 
@@ -189,7 +125,7 @@ pub async fn preview(api: QueryApi, connector: Connector) -> Result<SyncResult, 
     let mut sync = Sync::new(api, connector, true);
     sync.run().await?;
     sync.result.remarks.extend(sync.fault);
-    Ok(sync.result.summarised(sync.connector.settings.source))
+    Ok(summarised(sync.result, sync.connector.settings.source))
 }
 
 /// Runs a connector's sync and records its outcome.
@@ -198,13 +134,13 @@ pub async fn run(api: QueryApi, connector: Connector) {
     let outcome = sync.run().await;
     let Sync { api, connector, result, networks, fault, .. } = sync;
     let name = connector.settings.name;
-    let failure = outcome.clone().err().or(fault).or_else(|| result.fault());
+    let failure = outcome.clone().err().or(fault).or_else(|| sync_fault(&result));
     if let Some(cause) = &failure {
         tracing::warn!(connector = name, cause, "the sync failed");
     }
     let result = outcome
         .ok()
-        .and_then(|()| serde_json::to_string(&result.summarised(connector.settings.source)).ok());
+        .and_then(|()| serde_json::to_string(&summarised(result, connector.settings.source)).ok());
     let intent =
         Intent::EndSync(Synced { name, request: connector.request, result, failure, networks });
     if let Err(cause) = api.record(intent.into_action(connector.tenant)).await {

@@ -1,44 +1,22 @@
 //! The periods for which sites lack data, as every answer that can say "none" names them.
 
-use serde::Serialize;
 use wardmesh_common::wording::{self, counted};
-use wardmesh_domain::state::sensing::periods::{Cause, DataGap};
+use wardmesh_domain::state::sensing::periods::DataGap;
+use wardmesh_model::system::data_gaps::PeriodWithoutData;
 
-use crate::ToSchema;
 use crate::format::{time, time_of};
 
 /// Sites that a sentence names.
 const SITES_MAX: usize = 5;
 
-/// A period for which a site lacks data, so that an answer says nothing about it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
-pub struct PeriodWithoutData {
-    /// Site ID.
-    pub site: String,
-    /// Start; null for all earlier time.
-    pub from: Option<String>,
-    /// End.
-    pub until: String,
-    /// `not-begun` before the site's first event, `not-seen` for an outage or a blind mirror, or
-    /// `incomplete` if only some data is missing, as after a full spool.
-    pub cause: &'static str,
-}
-
-impl From<DataGap> for PeriodWithoutData {
-    fn from(DataGap { site, from, until, cause }: DataGap) -> Self {
-        Self {
-            site: site.to_string(),
-            from: time_of(from),
-            until: time(until),
-            cause: cause.as_str(),
-        }
-    }
-}
-
-impl PeriodWithoutData {
-    /// Whether it interrupts a site's history, and does not precede it.
-    pub fn is_interruption(&self) -> bool {
-        self.cause != Cause::NotBegun.as_str()
+pub(crate) fn period_without_data(
+    DataGap { site, from, until, cause }: DataGap,
+) -> PeriodWithoutData {
+    PeriodWithoutData {
+        site: site.to_string(),
+        from: time_of(from),
+        until: time(until),
+        cause: cause.as_str(),
     }
 }
 

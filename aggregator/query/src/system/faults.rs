@@ -8,69 +8,13 @@ mod feeds;
 mod losses;
 mod sight;
 
-use serde::Serialize;
 use wardmesh_common::id::SiteId;
+use wardmesh_model::system::faults::Fault;
 
+use crate::QueryApi;
 use crate::access::principal::Principal;
 use crate::system::site_health::{Now, Watch};
 use crate::view::View;
-use crate::{QueryApi, ToSchema};
-
-/// A check that does not pass.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
-#[schema(as = HealthFault)]
-pub struct Fault {
-    /// The check: `capture`, `mirror`, `truncated`, `drops`, `spool`, `lists`, `learning`, `feeds`, `sinks`, `backup`, `clock`, `disk`,
-    /// `certificate`, `address`, `logout` or `sign-in`.
-    pub check: &'static str,
-    /// Whether the check fails. Otherwise this is a warning.
-    pub failed: bool,
-    /// The affected site; null for the whole server.
-    pub site: Option<String>,
-    /// The name of the affected sensor or sink, if any.
-    pub subject: Option<String>,
-    /// The cause.
-    pub message: String,
-    /// The remedy.
-    pub remedy: String,
-}
-
-impl Fault {
-    /// A failed check.
-    pub fn failure(
-        check: &'static str,
-        message: impl Into<String>,
-        remedy: impl Into<String>,
-    ) -> Self {
-        Self {
-            check,
-            failed: true,
-            site: None,
-            subject: None,
-            message: message.into(),
-            remedy: remedy.into(),
-        }
-    }
-
-    /// A warning.
-    pub fn warning(
-        check: &'static str,
-        message: impl Into<String>,
-        remedy: impl Into<String>,
-    ) -> Self {
-        Self { failed: false, ..Self::failure(check, message, remedy) }
-    }
-
-    /// The same fault at one site.
-    #[must_use]
-    pub fn at(self, site: &str) -> Self {
-        Self { site: Some(site.to_owned()), ..self }
-    }
-
-    fn about(self, subject: &str) -> Self {
-        Self { subject: Some(subject.to_owned()), ..self }
-    }
-}
 
 impl QueryApi {
     /// The health of the sites. The sensor of `serve` counts as blind as soon as it has no working interface.

@@ -11,8 +11,9 @@ use wardmesh_connectors::sinks::outlets::Outlet;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_model::system::setup::{MachineChange, MachineStatus};
 
-use crate::backend::machine::{Machine, MachineChange, MachineStatus};
+use crate::backend::machine::Machine;
 use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi, aside};
 

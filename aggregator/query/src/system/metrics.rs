@@ -14,12 +14,12 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::Registry;
 use wardmesh_common::encryption::Encryption;
+use wardmesh_common::rule::RuleName;
 use wardmesh_common::space::Room;
 use wardmesh_common::time::Timestamp;
 use wardmesh_common::wire::message::{Outcome, Reason};
 use wardmesh_domain::state::command::newest_version;
-
-use crate::system::faults::Fault;
+use wardmesh_model::system::faults::Fault;
 
 mod history;
 
@@ -334,7 +334,7 @@ impl Metrics {
         let help = "Findings that nobody has taken on, by rule and severity";
         registry.register("findings_unacknowledged", help, this.findings.clone());
         // A rise from none is seen by alerts; and what has no values is not told.
-        this.findings(&BTreeMap::from([(("campaign", "critical"), 0)]));
+        this.findings(&BTreeMap::from([((RuleName::Campaign.as_str(), "critical"), 0)]));
         let help = "The cluster's apply version; 0 before it is initialised";
         registry.register("apply_version", help, this.apply_version.clone());
         let supported = Gauge::<u64, AtomicU64>::default();

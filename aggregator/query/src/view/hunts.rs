@@ -8,10 +8,11 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_detection::hunts::Subject;
 use wardmesh_domain::state::detection::hunts::Search;
 use wardmesh_domain::state::detection::indicator_hits::IndicatorHit;
+use wardmesh_model::system::data_gaps::PeriodWithoutData;
 use wardmesh_store::StoredEvent;
 
 use super::View;
-use crate::system::data_gaps::PeriodWithoutData;
+use crate::system::data_gaps::period_without_data;
 
 impl View<'_> {
     /// Newest first.
@@ -48,7 +49,7 @@ impl View<'_> {
             self.principal.sees(&gap.site)
                 && !hunt.gaps.iter().any(|own| own.from <= gap.from && gap.until <= own.until)
         });
-        gaps.into_iter().map(Into::into).collect()
+        gaps.into_iter().map(period_without_data).collect()
     }
 
     pub fn answered_only(&self, hunt: &Search, hit: &IndicatorHit) -> Vec<DeviceId> {

@@ -8,9 +8,10 @@ use wardmesh_domain::state::detection::packet_links::PacketLink;
 use wardmesh_domain::state::resources::contacts::Contact;
 use wardmesh_domain::state::sensing::retirement::SiteEnd;
 use wardmesh_domain::state::sensing::sites::Site;
+use wardmesh_model::system::data_gaps::PeriodWithoutData;
 
 use super::View;
-use crate::system::data_gaps::PeriodWithoutData;
+use crate::system::data_gaps::period_without_data;
 
 impl View<'_> {
     /// The periods between two times for which some of the caller's sites, or all, lack data.
@@ -23,7 +24,7 @@ impl View<'_> {
         let own = self.sites().map(|site| &site.id);
         let own = own.filter(|id| sites.is_none_or(|sites| sites.contains(id)));
         let gaps = self.state.data_gaps(self.tenant(), own, since, until.unwrap_or(self.at()));
-        gaps.into_iter().map(Into::into).collect()
+        gaps.into_iter().map(period_without_data).collect()
     }
 
     pub fn contacts(&self, site: &Site) -> &[Contact] {

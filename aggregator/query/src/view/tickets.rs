@@ -7,9 +7,10 @@ use wardmesh_domain::documents::{Ticket, find};
 use wardmesh_domain::state::Stored;
 use wardmesh_domain::state::detection::findings::{Severity, Status};
 use wardmesh_domain::state::resources::connectors::Connector;
+use wardmesh_model::work::tickets::TicketView;
 
 use super::View;
-use crate::work::tickets::{Subject, TicketView};
+use crate::work::tickets::{Subject, ticket_view, unreadable_ticket};
 
 pub(crate) struct Outline {
     pub(crate) raised_at: Timestamp,
@@ -52,7 +53,7 @@ impl View<'_> {
                 let ticket =
                     match find::<Ticket>(&self.state, self.tenant(), &subject.key(connector)) {
                         Ok(stored) => stored?.value,
-                        Err(cause) => return Some(TicketView::unreadable(connector, &cause)),
+                        Err(cause) => return Some(unreadable_ticket(connector, &cause)),
                     };
                 let is_visible = ticket
                     .scope
@@ -60,7 +61,7 @@ impl View<'_> {
                     .is_none_or(|sites| sites.iter().any(|site| self.principal.sees(site)));
                 is_visible.then(|| {
                     let is_open = subject.end(self, ticket.scope.as_deref()).is_none();
-                    TicketView::of(connector, ticket, is_open)
+                    ticket_view(connector, ticket, is_open)
                 })
             },
         );

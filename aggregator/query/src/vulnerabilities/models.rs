@@ -2,19 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::Serialize;
 use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::inventory::assets::Listed;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::unseen;
 use wardmesh_inventory::cmms::unseen::Unseen;
 use wardmesh_inventory::local_time::iso_date;
-use wardmesh_vulnerabilities::exposures::{Equipment, Matcher, Standing};
+use wardmesh_model::vulnerabilities::models::{ModelAdvisory, ModelReview, ModelUnits};
+use wardmesh_vulnerabilities::exposures::{Equipment, Matcher};
 
 use crate::format::cvss;
 use crate::inventory::device_search::{Attribute, Filter, Test};
 use crate::requester::Requester;
-use crate::{Error, QueryApi, ToSchema};
+use crate::{Error, QueryApi};
 
 /// The most urgent advisories that an answer lists.
 const ADVISORIES_MAX: usize = 200;
@@ -56,106 +56,34 @@ impl Named {
     }
 }
 
-/// A model's units, advisories, recalls and SBOMs.
-#[derive(Debug, Default, Serialize, ToSchema)]
-pub struct ModelReview {
-    /// Manufacturer, as given or as the units have it.
-    vendor: Option<String>,
-    /// Model name.
-    model: String,
-    /// Device class.
-    class: Option<String>,
-    /// Units that sensors have seen, by site and firmware.
-    units: Vec<ModelUnits>,
-    /// Number of those units. One that was seen at several sites counts once.
-    seen: u64,
-    /// Listed units that no sensor has seen.
-    unseen: u64,
-    /// Those of them that may be among the seen ones.
-    listed_twice: u64,
-    /// The ID of one unit that a sensor has seen.
-    example: Option<String>,
-    /// The firmware versions that were assessed; an empty one stands for an unknown version.
-    versions: BTreeSet<String>,
-    /// Up to 200 matching advisories, the most urgent first.
-    advisories: Vec<ModelAdvisory>,
-    /// Number of matching advisories.
-    advisory_count: usize,
-    /// Numbers of the matching recalls.
-    recalls: BTreeSet<String>,
-    /// IDs of the SBOMs that describe it.
-    sboms: BTreeSet<String>,
-    /// The end of support of each operating system that its units run, if that has passed.
-    end_of_support: BTreeMap<String, String>,
-    /// The last day of the model's own support, if it was entered.
-    support_ends: Option<String>,
-    /// The source of that date.
-    support_source: Option<String>,
-    /// Why the answer may be incomplete.
-    limits: BTreeSet<String>,
-}
-
-/// The units of a model with one firmware at one site.
-#[derive(Debug, Serialize, ToSchema)]
-struct ModelUnits {
-    /// Site.
-    site: String,
-    /// Firmware; null if it is unknown.
-    firmware: Option<String>,
-    /// Number of units.
-    count: u64,
-}
-
-/// An advisory that names a model.
-#[derive(Debug, Serialize, ToSchema)]
-struct ModelAdvisory {
-    /// Advisory ID.
-    id: String,
-    /// Title.
-    title: String,
-    /// Highest CVSS base score.
-    cvss: Option<f64>,
-    /// Whether one of its CVEs is known to be exploited.
-    known_exploited: bool,
-    /// Version that fixes it.
-    fixed_version: Option<String>,
-    /// The worst status of each firmware, before any disposition.
-    #[schema(value_type = BTreeMap<String, String>)]
-    versions: BTreeMap<String, &'static str>,
-    #[serde(skip)]
-    worst: BTreeMap<String, Standing>,
-}
-
-impl ModelReview {
-    fn add(
-        &mut self,
-        advisories: &mut BTreeMap<u32, ModelAdvisory>,
-        firmware: &str,
-        assessed: &wardmesh_vulnerabilities::exposures::Assessed<'_>,
-    ) {
-        self.versions.insert(firmware.to_owned());
-        self.recalls.extend(assessed.recalls().map(|recall| recall.id.clone()));
-        self.sboms.extend(assessed.sboms());
-        if let Some(support) = assessed.model_support() {
-            self.support_ends = Some(iso_date(support.ends_at));
-            self.support_source = Some(support.source.clone()).filter(|text| !text.is_empty());
-        }
-        for rated in assessed.exposures() {
-            let row = advisories.entry(rated.hit.advisory).or_insert_with(|| {
-                let matched = rated.matched();
-                ModelAdvisory {
-                    id: rated.advisory.notice.id.clone(),
-                    title: rated.advisory.notice.title.clone(),
-                    cvss: matched.cvss.map(cvss),
-                    known_exploited: !rated.advisory.exploited.is_empty(),
-                    fixed_version: matched.fixed_version.clone(),
-                    versions: BTreeMap::new(),
-                    worst: BTreeMap::new(),
-                }
-            });
-            let worst = row.worst.entry(firmware.to_owned()).or_insert(rated.hit.standing);
-            *worst = rated.hit.standing.min(*worst);
-        }
+fn add_to_review(
+    review: &mut ModelReview,
+    advisories: &mut BTreeMap<u32, ModelAdvisory>,
+    firmware: &str,
+    assessed: &wardmesh_vulnerabilities::exposures::Assessed<'_>,
+) {
+    review.versions.insert(firmware.to_owned());
+    review.recalls.extend(assessed.recalls().map(|recall| recall.id.clone()));
+    review.sboms.extend(assessed.sboms());
+    if let Some(support) = assessed.model_support() {
+        review.support_ends = Some(iso_date(support.ends_at));
+        review.support_source = Some(support.source.clone()).filter(|text| !text.is_empty());
+    }
+    for rated in assessed.exposures() {
+        let row = advisories.entry(rated.hit.advisory).or_insert_with(|| {
+            let matched = rated.matched();
+            ModelAdvisory {
+                id: rated.advisory.notice.id.clone(),
+                title: rated.advisory.notice.title.clone(),
+                cvss: matched.cvss.map(cvss),
+                known_exploited: !rated.advisory.exploited.is_empty(),
+                fixed_version: matched.fixed_version.clone(),
+                versions: BTreeMap::new(),
+                worst: BTreeMap::new(),
+            }
+        });
+        let worst = row.worst.entry(firmware.to_owned()).or_insert(rated.hit.standing);
+        *worst = rated.hit.standing.min(*worst);
     }
 }
 
@@ -190,7 +118,8 @@ pub async fn review(
             selection.samples(&[Attribute::Vendor, Attribute::Firmware, Attribute::Software], 1);
         let (current, mut vendors) = (found.assessor.current, BTreeSet::new());
         found.show(&samples, |_, device, risk| {
-            review.add(
+            add_to_review(
+                &mut review,
                 &mut advisories,
                 &crate::work::items::progress::assessed_firmware(device),
                 risk.assessed,
@@ -216,7 +145,7 @@ pub async fn review(
             let assessor = found.assessor;
             let matcher = Matcher::new(&assessor.catalogue, &assessor.treatments);
             let assessed = matcher.assess_equipment(&tenant, Equipment::Unseen(&unit));
-            review.add(&mut advisories, &firmware, &assessed);
+            add_to_review(&mut review, &mut advisories, &firmware, &assessed);
             review.limits.extend(assessed.limits(current));
             review.class =
                 review.class.take().or_else(|| assessor.catalogue.class_of(&unit.listed));

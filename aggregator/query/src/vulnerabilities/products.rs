@@ -1,10 +1,8 @@
 //! The sources' products for a model, and the questions about them.
 
-use std::collections::BTreeSet;
-
-use serde::Serialize;
 use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::resources::documents::CHANGES_MAX;
+use wardmesh_model::vulnerabilities::products::{ModelProduct, ModelProducts};
 use wardmesh_vulnerabilities::exposures::{
     Assessed, Decision, Equipment, Identity, Matcher, Offer, Relation,
 };
@@ -16,7 +14,7 @@ use crate::inventory::equipment_import::commit;
 use crate::inventory::questions::Question;
 use crate::inventory::questions::products::{ModelQuestions, description};
 use crate::requester::Requester;
-use crate::{Error, QueryApi, ToSchema, aside};
+use crate::{Error, QueryApi, aside};
 
 /// The flaws that a candidate names.
 const FLAWS_MAX: usize = 5;
@@ -27,97 +25,54 @@ const VERSIONS_MAX: usize = 100;
 /// The attributes that decide a unit's candidates.
 const ALIKE: [Attribute; 3] = [Attribute::Vendor, Attribute::Model, Attribute::Firmware];
 
-/// The products that a model is, or may be.
-#[derive(Debug, Default, Serialize, ToSchema)]
-pub struct ModelProducts {
-    /// Manufacturer, as given or as the units have it.
-    vendor: Option<String>,
-    /// Model name.
-    model: String,
-    /// The products that match the model's name exactly, and need no link.
-    matched: BTreeSet<String>,
-    /// The linked products and the candidates, the closest first; with `q`, the products that resemble it.
-    products: Vec<ModelProduct>,
-    /// The firmware versions beyond the first 100. A link may open further flaws in them.
-    versions_untried: usize,
-    /// The rejected products.
-    rejected: Vec<String>,
-    /// Those of them whose exposures stay, because the model's own name matches them or their family.
-    still_matched: BTreeSet<String>,
-    /// The author of the latest decision.
-    decided_by: Option<String>,
-    /// Its time.
-    decided_at: Option<String>,
-}
-
-/// A source's product for one model.
-#[derive(Debug, Serialize, ToSchema)]
-struct ModelProduct {
-    /// `vendor:name`.
-    product: String,
-    /// `is`, `is_not`, `imported` or `undecided`.
-    relation: &'static str,
-    /// Whether it is probably the model or its firmware. While undecided, it may keep the model from being `checked`.
-    strong: bool,
-    /// The proper names in a source's description of it.
-    described_with: String,
-    /// Up to five stored advisories that a link would open, the most severe first.
-    opens: Vec<String>,
-    /// The most advisories that a link would open for one unit.
-    opens_count: usize,
-    /// Whether one of them is known to be exploited.
-    known_exploited: bool,
-    /// Whether imports have left out some of its records. The next update after a link fetches them.
-    records_missing: bool,
-}
-
-impl ModelProduct {
-    fn of(offer: Offer) -> Self {
-        Self {
-            product: offer.product,
-            relation: offer.relation.as_str(),
-            strong: offer.is_strong,
-            described_with: offer.words,
-            opens: Vec::new(),
-            opens_count: 0,
-            known_exploited: false,
-            records_missing: offer.lacks_records,
-        }
-    }
-
-    fn try_with(&mut self, identity: &Identity<'_>) {
-        let opened = identity.opened_by(&self.product);
-        self.known_exploited |= opened.iter().any(|one| one.is_exploited);
-        if opened.len() > self.opens_count {
-            self.opens_count = opened.len();
-            self.opens = opened.into_iter().take(FLAWS_MAX).map(|one| one.advisory).collect();
-        }
+fn model_product(offer: Offer) -> ModelProduct {
+    ModelProduct {
+        product: offer.product,
+        relation: offer.relation.as_str(),
+        strong: offer.is_strong,
+        described_with: offer.words,
+        opens: Vec::new(),
+        opens_count: 0,
+        known_exploited: false,
+        records_missing: offer.lacks_records,
     }
 }
 
-impl ModelProducts {
-    fn add(&mut self, assessed: &Assessed<'_>, description: &str, search: &str) {
-        let is_other = |one: &Identity<'_>| !one.name().eq_ignore_ascii_case(&self.model);
-        let Some(identity) = assessed.identities().min_by_key(is_other) else { return };
-        self.vendor = Some(identity.vendor().to_owned()).filter(|vendor| !vendor.is_empty());
-        identity.name().clone_into(&mut self.model);
-        self.matched.extend(identity.exact_names());
-        self.still_matched.extend(identity.rejected_matches());
-        if let Some(link) = identity.link() {
-            self.rejected.clone_from(&link.is_not);
-            self.decided_by = Some(link.by.clone());
-            self.decided_at = Some(time(link.at));
-        }
-        let offers =
-            if search.is_empty() { identity.offers(description) } else { identity.search(search) };
-        for offer in offers {
-            if self.products.iter().all(|one| one.product != offer.product) {
-                self.products.push(ModelProduct::of(offer));
-            }
-        }
-        let unlinked = self.products.iter_mut().filter(|one| one.relation != Relation::Is.as_str());
-        unlinked.for_each(|one| one.try_with(&identity));
+fn try_product(product: &mut ModelProduct, identity: &Identity<'_>) {
+    let opened = identity.opened_by(&product.product);
+    product.known_exploited |= opened.iter().any(|one| one.is_exploited);
+    if opened.len() > product.opens_count {
+        product.opens_count = opened.len();
+        product.opens = opened.into_iter().take(FLAWS_MAX).map(|one| one.advisory).collect();
     }
+}
+
+fn add_to_products(
+    products: &mut ModelProducts,
+    assessed: &Assessed<'_>,
+    description: &str,
+    search: &str,
+) {
+    let is_other = |one: &Identity<'_>| !one.name().eq_ignore_ascii_case(&products.model);
+    let Some(identity) = assessed.identities().min_by_key(is_other) else { return };
+    products.vendor = Some(identity.vendor().to_owned()).filter(|vendor| !vendor.is_empty());
+    identity.name().clone_into(&mut products.model);
+    products.matched.extend(identity.exact_names());
+    products.still_matched.extend(identity.rejected_matches());
+    if let Some(link) = identity.link() {
+        products.rejected.clone_from(&link.is_not);
+        products.decided_by = Some(link.by.clone());
+        products.decided_at = Some(time(link.at));
+    }
+    let offers =
+        if search.is_empty() { identity.offers(description) } else { identity.search(search) };
+    for offer in offers {
+        if products.products.iter().all(|one| one.product != offer.product) {
+            products.products.push(model_product(offer));
+        }
+    }
+    let unlinked = products.products.iter_mut().filter(|one| one.relation != Relation::Is.as_str());
+    unlinked.for_each(|one| try_product(one, &identity));
 }
 
 impl QueryApi {
@@ -136,12 +91,13 @@ impl QueryApi {
             products.versions_untried = samples.len().saturating_sub(VERSIONS_MAX);
             samples.truncate(VERSIONS_MAX);
             found.show(&samples, |_, device, risk| {
-                products.add(risk.assessed, description(device), &search)
+                add_to_products(&mut products, risk.assessed, description(device), &search)
             });
             if samples.is_empty() {
                 let unit = named.unit("");
                 let matcher = Matcher::new(&found.assessor.catalogue, &found.assessor.treatments);
-                products.add(
+                add_to_products(
+                    &mut products,
                     &matcher.assess_equipment(&tenant, Equipment::Unseen(&unit)),
                     "",
                     &search,

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::io::Read;
 use std::time::Instant;
 
-use serde::Serialize;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::{Kind, WaitingHosts};
@@ -15,6 +14,7 @@ use wardmesh_domain::state::sensing::sites::Site;
 use wardmesh_inventory::cmms::matching::Known;
 use wardmesh_inventory::cmms::units::Units;
 use wardmesh_inventory::scanner_exports::Scanner;
+use wardmesh_model::vulnerabilities::scan_import::ImportedScan;
 use wardmesh_vulnerabilities::scans::{self, Inventory, Plan, Report, WAITING_DAYS};
 
 use crate::access::principal::Principal;
@@ -24,40 +24,13 @@ use crate::inventory::equipment_import::commit;
 use crate::long_reads::visible_devices;
 use crate::propose::decided;
 use crate::requester::Requester;
-use crate::{Error, ErrorKind, QueryApi, ToSchema, aside};
+use crate::{Error, ErrorKind, QueryApi, aside};
 
 /// Hosts without a device that the remarks name.
 const UNMATCHED_MAX: usize = 100;
 
 /// A search for the devices of waiting results reads every device, so it pauses this many times as long as it took.
 const PAUSE_FACTOR: u32 = 30;
-
-/// Result of the import of a scanner's report.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct ImportedScan {
-    /// Whether this was a dry run that changed nothing.
-    dry_run: bool,
-    /// `nessus` (also for Tenable's other products), `qualys` or `greenbone`.
-    scanner: &'static str,
-    /// Number of devices that the report's hosts were joined to.
-    pub matched: usize,
-    /// Number of hosts without a device. Their results wait for it, unless a remark says that they were left out.
-    pub unmatched: usize,
-    /// Number of results on the matched devices, one for each device and check.
-    results: usize,
-    /// Number of results that report no flaw.
-    informational: usize,
-    /// Number of results that could not be read.
-    pub refused: usize,
-    /// Number of devices that got their first results from this scanner.
-    pub added: usize,
-    /// Number of devices whose results changed.
-    pub updated: usize,
-    /// Number of devices whose results stayed as they were.
-    pub unchanged: usize,
-    /// Refused results, unmatched hosts and assumptions about the file.
-    pub remarks: Vec<String>,
-}
 
 /// The options of an import.
 #[derive(Default)]

@@ -4,7 +4,6 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use serde::Serialize;
 use wardmesh_common::id::{FindingId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_connectors::tickets::Options;
@@ -15,6 +14,7 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::connectors::{Connector, Settings};
 use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 use wardmesh_inventory::keys::key_of;
+use wardmesh_model::work::tickets::{TicketView, Tickets};
 
 use crate::access::principal::Principal;
 use crate::format::time_of;
@@ -23,7 +23,7 @@ use crate::lists::{ListQuery, Want, stored_terms};
 use crate::parameters::Parameters;
 use crate::requester::Requester;
 use crate::view::View;
-use crate::{Error, ErrorKind, QueryApi, ToSchema};
+use crate::{Error, ErrorKind, QueryApi};
 
 mod draft;
 mod news;
@@ -136,30 +136,6 @@ fn end_of_work(item: &WorkItem, scope: Option<&[SiteId]>) -> Option<String> {
     Some(words)
 }
 
-/// A ticket in another system.
-#[derive(Debug, Default, Serialize, ToSchema)]
-#[schema(as = Ticket)]
-pub struct TicketView {
-    /// Name of its connector.
-    connector: String,
-    /// `waiting`, `unconfirmed` after an unanswered request, `rejected`, `open`, `closed` or `missing`.
-    pub(crate) state: &'static str,
-    /// The state in words, such as `closed there, not yet seen fixed`.
-    summary: String,
-    /// Its number.
-    pub(crate) number: Option<String>,
-    /// Its page.
-    url: Option<String>,
-    /// The name of its status there.
-    status: Option<String>,
-    /// The reason why the state may be outdated.
-    error: Option<String>,
-    /// Whether a person can ask for another in its place.
-    replaceable: bool,
-    /// Time at which it was last read.
-    checked_at: Option<String>,
-}
-
 fn is_replaceable(ticket: &Ticket) -> bool {
     match &ticket.remote {
         Some(remote) => remote.is_closed || ticket.is_missing(),
@@ -175,53 +151,40 @@ pub(crate) fn system_of(connector: &Connector) -> &str {
     connector.settings.url.as_deref().unwrap_or_default().trim_end_matches('/')
 }
 
-impl TicketView {
-    pub(crate) fn of(connector: &Connector, ticket: Ticket, is_open_here: bool) -> Self {
-        let (state, summary) = match &ticket.remote {
-            Some(_) if ticket.is_missing() => ("missing", "deleted or hidden there"),
-            Some(remote) if remote.is_closed && is_open_here => {
-                ("closed", "closed there, not yet seen fixed")
-            }
-            Some(remote) => {
-                (if remote.is_closed { "closed" } else { "open" }, remote.status.as_str())
-            }
-            None if ticket.attempted_at.is_some() => ("unconfirmed", "sent, and not yet confirmed"),
-            None if ticket.rejection.is_some() => ("rejected", "rejected there"),
-            None => ("waiting", "waiting for the next sync"),
-        };
-        let remote = ticket.remote.as_ref();
-        Self {
-            connector: connector.settings.name.clone(),
-            state,
-            summary: summary.to_owned(),
-            replaceable: is_open_here && is_replaceable(&ticket),
-            number: remote.map(|one| one.number.clone()),
-            url: remote.map(|one| one.url.clone()),
-            status: remote.map(|one| one.status.clone()),
-            error: ticket
-                .rejection
-                .or(connector.failure.as_ref().map(|_| "its connector is failing".to_owned())),
-            checked_at: time_of(ticket.checked_at),
+pub(crate) fn ticket_view(connector: &Connector, ticket: Ticket, is_open_here: bool) -> TicketView {
+    let (state, summary) = match &ticket.remote {
+        Some(_) if ticket.is_missing() => ("missing", "deleted or hidden there"),
+        Some(remote) if remote.is_closed && is_open_here => {
+            ("closed", "closed there, not yet seen fixed")
         }
-    }
-
-    pub(crate) fn unreadable(connector: &Connector, cause: &Unreadable) -> Self {
-        Self {
-            connector: connector.settings.name.clone(),
-            state: "unconfirmed",
-            error: Some(cause.to_string()),
-            ..Self::default()
-        }
+        Some(remote) => (if remote.is_closed { "closed" } else { "open" }, remote.status.as_str()),
+        None if ticket.attempted_at.is_some() => ("unconfirmed", "sent, and not yet confirmed"),
+        None if ticket.rejection.is_some() => ("rejected", "rejected there"),
+        None => ("waiting", "waiting for the next sync"),
+    };
+    let remote = ticket.remote.as_ref();
+    TicketView {
+        connector: connector.settings.name.clone(),
+        state,
+        summary: summary.to_owned(),
+        replaceable: is_open_here && is_replaceable(&ticket),
+        number: remote.map(|one| one.number.clone()),
+        url: remote.map(|one| one.url.clone()),
+        status: remote.map(|one| one.status.clone()),
+        error: ticket
+            .rejection
+            .or(connector.failure.as_ref().map(|_| "its connector is failing".to_owned())),
+        checked_at: time_of(ticket.checked_at),
     }
 }
 
-/// The tickets of a work item or a finding.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct Tickets {
-    /// At most one for each connector.
-    tickets: Vec<TicketView>,
-    /// The connectors at which the caller can still make one.
-    connectors: Vec<String>,
+pub(crate) fn unreadable_ticket(connector: &Connector, cause: &Unreadable) -> TicketView {
+    TicketView {
+        connector: connector.settings.name.clone(),
+        state: "unconfirmed",
+        error: Some(cause.to_string()),
+        ..TicketView::default()
+    }
 }
 
 /// A connector's filters, each with its list.

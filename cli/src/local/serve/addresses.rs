@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, UdpSocket};
 
-use wardmesh_query::backend::machine::Fault;
+use wardmesh_model::system::faults::Fault;
 
 use super::choices::Choices;
 use super::settings::Settings;

@@ -11,8 +11,8 @@ use wardmesh_common::space::Room;
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::calendar::{NOTABLE_STEP, Times};
+use wardmesh_model::system::faults::Fault;
 use wardmesh_node::backup::SideFile;
-use wardmesh_query::backend::machine::Fault;
 
 use super::recovery::STEM;
 use crate::commands::prelude::*;

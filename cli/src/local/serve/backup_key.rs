@@ -1,6 +1,6 @@
 //! The key of a new backup schedule. It stays on the machine, as a fault, until a person has saved it elsewhere.
 
-use wardmesh_query::backend::machine::Fault;
+use wardmesh_model::system::faults::Fault;
 
 use super::Args;
 use super::backup_folder::has_plain_backups;

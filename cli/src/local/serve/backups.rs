@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use wardmesh_common::clock;
 use wardmesh_common::time::{Timestamp, span};
 use wardmesh_domain::state::calendar::NOTABLE_STEP;
+use wardmesh_model::system::faults::Fault;
 use wardmesh_node::backup::SideFile;
-use wardmesh_query::backend::machine::Fault;
 
 use super::Running;
 use super::backup_folder::{

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::ensure;
 use wardmesh_api::tls::TlsFiles;
 use wardmesh_common::time::span;
-use wardmesh_query::backend::machine::MachineChange;
+use wardmesh_model::system::setup::MachineChange;
 
 use super::addresses::{self, LOOPBACK};
 use super::choices::{CERTIFICATE, Choices, IN_DATA, KEY, recipients};

@@ -5,8 +5,9 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use tokio::sync::Notify;
 use wardmesh_common::wording::sentence;
+use wardmesh_model::system::setup::{MachineChange, MachineStatus};
 use wardmesh_node::replica::Replica;
-use wardmesh_query::backend::machine::{Machine, MachineChange, MachineHealth, MachineStatus};
+use wardmesh_query::backend::machine::{Machine, MachineHealth};
 
 use super::addresses::Addresses;
 use super::choices::Choices;

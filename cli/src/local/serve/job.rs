@@ -3,7 +3,7 @@
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use wardmesh_query::backend::machine::Fault;
+use wardmesh_model::system::faults::Fault;
 
 /// The result of one run.
 pub(super) struct Outcome {

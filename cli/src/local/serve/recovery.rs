@@ -12,9 +12,9 @@ use std::time::Duration;
 use anyhow::ensure;
 use sha2::{Digest, Sha256};
 use wardmesh_common::clock;
+use wardmesh_model::system::faults::Fault;
 use wardmesh_node::config::DeliveryConfig;
 use wardmesh_node::replica::Replica;
-use wardmesh_query::backend::machine::Fault;
 
 use super::choices::{Choices, IN_DATA, recipients};
 use super::controls::Controls;

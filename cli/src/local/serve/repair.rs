@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use wardmesh_common::clock;
-use wardmesh_query::backend::machine::{Fault, MachineHealth};
+use wardmesh_model::system::faults::Fault;
+use wardmesh_query::backend::machine::MachineHealth;
 use wardmesh_sensor::capture::live::link::Link;
 
 use super::addresses::Addresses;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use wardmesh_model::system::faults::Fault;
 use wardmesh_node::backup::revocations;
-use wardmesh_query::backend::machine::Fault;
 
 use super::Running;
 use super::job::Outcome;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use wardmesh_query::backend::machine::Fault;
+use wardmesh_model::system::faults::Fault;
 
 use super::Running;
 use super::job::Outcome;

@@ -6,13 +6,20 @@ use axum::http::HeaderMap;
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::documents::{Holder, PROVIDER_PREFIX, Person};
 use wardmesh_domain::state::resources::credentials::{Credential, Grant, Role};
+use wardmesh_model::access::account::{
+    AccountView, Factors, NewPersonalToken, PasswordChange, SignIn,
+};
+use wardmesh_model::access::credentials::CredentialCreated;
+use wardmesh_model::access::people::InvitationView;
+use wardmesh_query::access::people::row::person_view;
 
-use super::credentials::{CredentialCreated, CredentialView, expiry, issue};
-use super::people::view::{InvitationView, PersonView, show_link};
+use super::credentials::{expiry, issue};
+use super::people::view::show_link;
 use crate::access::accounts::Claimed;
 use crate::access::principal::{Principal, token_id};
 use crate::http::body::AnonymousBody;
 use crate::query::ErrorKind;
+use crate::routes::access::credentials::credential_view;
 use crate::routes::prelude::*;
 
 /// The default and the longest lifetime of a personal token. The identity provider is not asked again while one lasts.
@@ -29,16 +36,6 @@ operations! {
     POST "/api/v1/account/sign-in" => sign_in: ANYONE, Sites, Page, Seconds, Never, Bearer;
     POST "/api/v1/account/tokens" => create_token: KNOWN, Sites, Page, Seconds, Never, Bearer;
     DELETE "/api/v1/account/tokens/{id}" => revoke_token: KNOWN, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// The caller as a person.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Account)]
-struct AccountView {
-    #[serde(flatten)]
-    person: PersonView,
-    /// The valid personal tokens.
-    tokens: Vec<CredentialView>,
 }
 
 fn personal_tokens<'a>(view: &'a View<'_>, id: &'a str) -> impl Iterator<Item = &'a Credential> {
@@ -82,26 +79,14 @@ async fn show(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let (view, id) = (api.view(&asked), &asked.principal.name);
     let person = view.person(id).ok_or_else(|| Problem::no_such("person", id))?;
-    let tokens = personal_tokens(&view, id).map(|one| CredentialView::of(&view, one)).collect();
+    let tokens = personal_tokens(&view, id).map(|one| credential_view(&view, one)).collect();
     Ok(fresh.one(
         view.applied(),
         AccountView {
-            person: PersonView::of(&api, &view, &view.tokens_by_holder(), id, person),
+            person: person_view(&api, &view, &view.tokens_by_holder(), id, person),
             tokens,
         },
     ))
-}
-
-/// A new password, with both current factors.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct PasswordChange {
-    /// The current password.
-    password: String,
-    /// A code from the authenticator app, or a recovery code.
-    code: String,
-    /// 12 to 256 characters that are hard to guess.
-    new_password: String,
 }
 
 /// Change the caller's password
@@ -116,16 +101,6 @@ async fn change_password(api: Api, asked: Asked, Body(change): Body<PasswordChan
         .await?;
     let user = confirm(&api, &asked, change.password, change.code).await?;
     Ok(applied_at(api.change_password(&user, hash).await?, StatusCode::NO_CONTENT.into_response()))
-}
-
-/// Both current factors.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct Factors {
-    /// The password.
-    password: String,
-    /// A code from the authenticator app, or a recovery code.
-    code: String,
 }
 
 /// Get a link that replaces the caller's second factor
@@ -171,24 +146,6 @@ fn token_expiry(
     Ok(until)
 }
 
-/// The credentials of a local account.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct SignIn {
-    /// E-mail address.
-    address: String,
-    /// Password.
-    password: String,
-    /// A code from the authenticator app, or a recovery code.
-    code: String,
-    /// Tenant; by default `default`.
-    tenant: Option<String>,
-    /// Token lifetime: 30 days by default, and 90 at most.
-    ttl: Option<String>,
-    /// The `client_mark` of an earlier sign-in.
-    client_mark: Option<String>,
-}
-
 /// Sign in with a local account, and get a personal token
 #[describe(tag = "access", operation_id = "sign_in",
     request_body = SignIn, responses((status = 201, body = CredentialCreated)))]
@@ -203,16 +160,6 @@ async fn sign_in(api: Api, _: Asked, AnonymousBody(from, body): AnonymousBody<Si
     claimed.is_known_client = client_mark.is_some_and(|mark| api.knows_client(&claimed, &mark));
     let user = api.authenticate(claimed).await?;
     issue_personal(&api, &user, until).await
-}
-
-/// Settings of a personal token.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
-struct NewPersonalToken {
-    /// Lifetime: 30 days by default and 90 at most; after single sign-on, 24 hours.
-    ttl: Option<String>,
-    /// One of the caller's roles, for a caller who has several.
-    role: Option<String>,
 }
 
 /// Create a personal token

@@ -3,6 +3,7 @@
 use data_encoding::HEXLOWER;
 use wardmesh_domain::state::audit::{AuditEntry, AuditRecord};
 use wardmesh_inventory::summary::display_name;
+use wardmesh_model::access::audit::DeedView;
 use wardmesh_store::Store;
 use wardmesh_store::audit::AuditFiles;
 
@@ -20,68 +21,28 @@ operations! {
 /// The permission to read the log.
 pub(crate) const PERMIT: Permit = OPERATIONS.own[0].permit;
 
-/// An audit log entry.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Deed)]
-struct DeedView {
-    /// Tenant that owns the entry.
-    tenant: String,
-    /// Sequence number within the tenant, starting at 1.
-    number: u64,
-    /// Commit time, with nanosecond precision.
-    at: String,
-    /// Actor: the credential name, `admin`, or `host` for the node's own host; empty if unknown.
-    by: String,
-    /// Client IP address.
-    from: Option<String>,
-    /// Action, such as `label`, `merge`, `split` or `finding`; `unauthorized` or `denied` for
-    /// rejected requests.
-    what: String,
-    /// ID of the target resource.
-    about: String,
-    /// The title or name of the finding or device that `about` names, while it exists.
-    title: Option<String>,
-    /// Details of the action.
-    detail: String,
-    /// Reason for the action.
-    reason: Option<String>,
-    /// SHA-256 of the entry, including the tenant and `previous`, as 64 hexadecimal digits. Check
-    /// it with `wardmesh audit verify`.
-    hash: String,
-    /// Hash of the previous entry; zeros for the first.
-    previous: String,
-    /// The actor's own name, if the actor is a person. This and the next two members are outside the hash.
-    person: Option<String>,
-    /// The ID of the token or session, or a word such as `admin-token`; null if unknown.
-    credential: Option<String>,
-    /// Creator of that token or of the person's account, or the identity provider.
-    issuer: Option<String>,
-}
-
-impl DeedView {
-    fn of(view: &Pinned<'_>, record: &AuditRecord) -> Self {
-        let (deed, provenance) = (&record.entry, record.provenance.as_ref());
-        Self {
-            tenant: deed.tenant.to_string(),
-            number: deed.place,
-            at: deed.at.to_string(),
-            by: deed.by.clone(),
-            from: given(&deed.from),
-            what: deed.what.clone(),
-            about: deed.about.clone(),
-            title: match (deed.about.parse(), deed.about.parse()) {
-                (Ok(id), _) => view.finding(id).map(|(finding, _)| view.display_title(&finding)),
-                (_, Ok(id)) => view.device(id).map(|device| display_name(&device)),
-                _ => None,
-            },
-            detail: deed.detail.clone(),
-            reason: given(&deed.reason),
-            hash: HEXLOWER.encode(&deed.hash()),
-            previous: HEXLOWER.encode(&deed.previous),
-            person: view.person(&deed.by).map(|person| person.name),
-            credential: provenance.and_then(|one| given(&one.credential)),
-            issuer: provenance.and_then(|one| given(&one.issuer)),
-        }
+fn deed_view(view: &Pinned<'_>, record: &AuditRecord) -> DeedView {
+    let (deed, provenance) = (&record.entry, record.provenance.as_ref());
+    DeedView {
+        tenant: deed.tenant.to_string(),
+        number: deed.place,
+        at: deed.at.to_string(),
+        by: deed.by.clone(),
+        from: given(&deed.from),
+        what: deed.what.clone(),
+        about: deed.about.clone(),
+        title: match (deed.about.parse(), deed.about.parse()) {
+            (Ok(id), _) => view.finding(id).map(|(finding, _)| view.display_title(&finding)),
+            (_, Ok(id)) => view.device(id).map(|device| display_name(&device)),
+            _ => None,
+        },
+        detail: deed.detail.clone(),
+        reason: given(&deed.reason),
+        hash: HEXLOWER.encode(&deed.hash()),
+        previous: HEXLOWER.encode(&deed.previous),
+        person: view.person(&deed.by).map(|person| person.name),
+        credential: provenance.and_then(|one| given(&one.credential)),
+        issuer: provenance.and_then(|one| given(&one.issuer)),
     }
 }
 
@@ -131,7 +92,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
                 |AuditRecord { entry, .. }| {
                     any(&about, &entry.about) && any(&by, &entry.by) && any(&what, &entry.what)
                 },
-                |record| DeedView::of(state, record),
+                |record| deed_view(state, record),
             )
         };
         let (tenant, retained) = (&asked.principal.tenant, state.retained_audit_from());

@@ -6,11 +6,14 @@ use wardmesh_common::time::span;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::Decision;
 use wardmesh_domain::state::resources::credentials::{Credential, Grant, Role};
+use wardmesh_model::access::credentials::{
+    CredentialCreated, CredentialView, NewCredential, WhoAmI,
+};
+use wardmesh_model::choices::Roles;
 
 use crate::access::draw;
-use crate::access::principal::token_id;
-use crate::access::principal::{Principal, Proof};
-use crate::http::choices::{Roles, not_among};
+use crate::access::principal::{Principal, Proof, token_id};
+use crate::http::choices::not_among;
 use crate::http::operation::allowed_to;
 use crate::http::page::take;
 use crate::query::access::origins::ROOT_NAMES;
@@ -28,31 +31,6 @@ operations! {
     GET "/api/v1/credentials" => list: RULE, Sites, Page, Seconds, List, Bearer;
     POST "/api/v1/credentials" => create: RULE, Sites, Page, Seconds, Never, Bearer;
     DELETE "/api/v1/credentials/{id}" => revoke: RULE, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// The authenticated caller.
-#[derive(Debug, Serialize, ToSchema)]
-struct WhoAmI {
-    /// Name recorded in the audit log; `host` for the node's own host.
-    name: String,
-    /// RBAC roles.
-    roles: Vec<&'static str>,
-    /// The caller's tenant.
-    tenant: String,
-    /// Site scope; null for all sites.
-    sites: Option<Vec<String>>,
-    /// Token expiry time; null if there is none.
-    until: Option<String>,
-    /// The operations that the roles and scope allow, such as `GET /api/v1/sites`.
-    operations: Vec<String>,
-    /// The person's own name; null for a caller who is no person.
-    person: Option<String>,
-    /// The person's teams.
-    teams: Vec<String>,
-    /// The ID of the token or session, or a word such as `admin-token`.
-    credential: String,
-    /// Seconds without use after which the console session ends; null if there is no limit.
-    idle_timeout: Option<u64>,
 }
 
 /// Get the caller's identity, roles and scope
@@ -78,53 +56,24 @@ async fn whoami(api: Api, asked: Asked) -> Reply {
     Ok(fresh.one(api.view(&asked).applied(), body))
 }
 
-/// Metadata of an API token, without the secret.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Credential)]
-pub(super) struct CredentialView {
-    /// Credential ID.
-    #[schema(example = "crd_5feceb66ffc86f38")]
-    id: String,
-    /// Token status: `active`, `expired` or `revoked`.
-    state: &'static str,
-    /// Name of the token holder.
-    name: String,
-    /// RBAC role.
-    role: &'static str,
-    /// Tenant that the token can access.
-    tenant: String,
-    /// Site scope; empty for all sites.
-    sites: Vec<String>,
-    /// Expiry time.
-    until: String,
-    /// Time of last use, accurate to one hour.
-    used_at: Option<String>,
-    /// User who created the token.
-    by: String,
-    /// Creation time.
-    at: String,
-}
-
-impl CredentialView {
-    pub(super) fn of(view: &View<'_>, one: &Credential) -> Self {
-        let Credential { tenant, grant, by, at, revoked_at, used_at } = one;
-        Self {
-            id: token_id(grant),
-            state: match (revoked_at, one.holds(view.at())) {
-                (Some(_), _) => "revoked",
-                (None, true) if view.rights(Shown::Token(one)).is_none() => "revoked",
-                (None, true) => "active",
-                (None, false) => "expired",
-            },
-            name: grant.name.clone(),
-            role: grant.role.as_str(),
-            tenant: tenant.to_string(),
-            sites: grant.sites.iter().map(ToString::to_string).collect(),
-            until: time(grant.until),
-            used_at: time_of(*used_at),
-            by: by.clone(),
-            at: time(*at),
-        }
+pub(super) fn credential_view(view: &View<'_>, one: &Credential) -> CredentialView {
+    let Credential { tenant, grant, by, at, revoked_at, used_at } = one;
+    CredentialView {
+        id: token_id(grant),
+        state: match (revoked_at, one.holds(view.at())) {
+            (Some(_), _) => "revoked",
+            (None, true) if view.rights(Shown::Token(one)).is_none() => "revoked",
+            (None, true) => "active",
+            (None, false) => "expired",
+        },
+        name: grant.name.clone(),
+        role: grant.role.as_str(),
+        tenant: tenant.to_string(),
+        sites: grant.sites.iter().map(ToString::to_string).collect(),
+        until: time(grant.until),
+        used_at: time_of(*used_at),
+        by: by.clone(),
+        at: time(*at),
     }
 }
 
@@ -143,44 +92,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         (paging.limit, usize::MAX),
         |one| one.grant.id().to_be_bytes().to_vec(),
         |_| true,
-        |one| CredentialView::of(&state, one),
+        |one| credential_view(&state, one),
     );
     let page = paging.page(taken.last, None, None);
     Ok(fresh.list(&asked, taken.items, page, fresh.meta(&state)))
-}
-
-/// Settings of a new API token.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewCredential {
-    /// Name of the user or service, at most 128 bytes. Recorded in the audit log.
-    #[schema(example = "grafana")]
-    name: String,
-    /// RBAC role.
-    #[schema(value_type = Roles, inline)]
-    role: String,
-    /// Site scope. Defaults to the caller's scope.
-    #[serde(default)]
-    sites: Vec<String>,
-    /// Tenant. Defaults to the caller's; only cluster administrators may choose another.
-    #[serde(default)]
-    tenant: Option<String>,
-    /// Token lifetime. Defaults to 90 days.
-    #[serde(default)]
-    #[schema(example = "30d")]
-    ttl: Option<String>,
-}
-
-/// A new API token with its secret.
-#[derive(Serialize, ToSchema)]
-pub(super) struct CredentialCreated {
-    /// Secret token, shown once and not stored.
-    token: String,
-    /// After a sign-in: send it with the next one, which other clients' failures then do not delay.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    client_mark: Option<String>,
-    #[serde(flatten)]
-    credential: CredentialView,
 }
 
 /// Create an API token
@@ -238,7 +153,7 @@ pub(super) async fn issue(
         client_mark: api
             .client_mark(&issuer.tenant, &issuer.name)
             .filter(|_| issuer.proof.credential == Proof::PASSWORD),
-        credential: CredentialView::of(&api.view_of(issuer), &credential),
+        credential: credential_view(&api.view_of(issuer), &credential),
     };
     Ok(applied_at(index, (StatusCode::CREATED, Json(body)).into_response()))
 }

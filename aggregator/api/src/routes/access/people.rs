@@ -6,13 +6,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use axum::http::HeaderMap;
 use wardmesh_domain::documents::{Person, Typed};
+use wardmesh_model::access::people::{
+    InvitationView, JoinedAccount, NewPerson, Owner, PersonChange, PersonDetail, PersonView,
+    Successors,
+};
+use wardmesh_query::access::people::row::person_view;
 
 use super::credentials::read_role;
 use crate::access::people::changes::Changed;
 use crate::access::people::{read_address, read_name, read_teams};
-use crate::http::choices::Roles;
+use crate::routes::access::people::view::person_detail;
 use crate::routes::prelude::*;
-use view::{InvitationView, PersonDetail, PersonView, show_link};
+use view::show_link;
 
 operations! {
     GET "/api/v1/owners" => owners: SEE, Sites, Page, Seconds, List, Bearer;
@@ -44,27 +49,8 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         &view,
         all.into_iter(),
         |one| one.row.key.clone().into_bytes(),
-        |one| PersonView::of(&api, &view, &tokens, &one.row.key, one.value.clone()),
+        |one| person_view(&api, &view, &tokens, &one.row.key, one.value.clone()),
     )
-}
-
-/// A person to invite.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewPerson {
-    /// The person's own name.
-    name: String,
-    /// E-mail address, with which the person signs in.
-    address: String,
-    /// RBAC role.
-    #[schema(value_type = Roles, inline)]
-    role: String,
-    /// Site scope. Defaults to the caller's.
-    #[serde(default)]
-    sites: Vec<String>,
-    /// Teams. A team exists while it has a member.
-    #[serde(default)]
-    teams: Vec<String>,
 }
 
 /// Invite a person to a local account
@@ -90,25 +76,6 @@ async fn invite(api: Api, asked: Asked, headers: HeaderMap, Body(new): Body<NewP
 async fn invite_first(api: Api, asked: Asked, headers: HeaderMap) -> Reply {
     api.prepare_people(&asked.principal).await?;
     Ok(show_link(&api, &headers, api.invite_first(&asked.principal).await?))
-}
-
-/// A change to a person. Omitted members are unchanged.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
-struct PersonChange {
-    /// The person's own name.
-    name: Option<String>,
-    /// E-mail address, only for a person whose identity provider sends none.
-    address: Option<String>,
-    /// RBAC role, only for a local account.
-    #[schema(value_type = Option<Roles>, inline)]
-    role: Option<String>,
-    /// Site scope, only for a local account. An empty list means all of the caller's sites.
-    sites: Option<Vec<String>>,
-    /// All teams.
-    teams: Option<Vec<String>>,
-    /// Whether all access is ended.
-    disabled: Option<bool>,
 }
 
 /// Change, disable or enable a person
@@ -152,7 +119,7 @@ async fn update(
 }
 
 async fn answer(api: &Api, asked: &Asked, id: &str, changed: Changed) -> Reply {
-    let person = PersonDetail::of(api, asked, id, changed.notes).await?;
+    let person = person_detail(api, asked, id, changed.notes).await?;
     Ok(applied_at(changed.index, Json(person).into_response()))
 }
 
@@ -161,18 +128,8 @@ async fn answer(api: &Api, asked: &Asked, id: &str, changed: Changed) -> Reply {
     params(("id" = String, Path, description = "Person ID."), ReadParameters), responses((status = 200, body = PersonDetail)))]
 async fn show(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
-    let person = PersonDetail::of(&api, &asked, &id, Vec::new()).await?;
+    let person = person_detail(&api, &asked, &id, Vec::new()).await?;
     Ok(fresh.one(api.view(&asked).applied(), person))
-}
-
-/// The successors of a person.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
-struct Successors {
-    /// The person or team that gets the open work items and findings.
-    work_to: Option<String>,
-    /// The person who becomes responsible for the service and group tokens. Their secrets stay the same.
-    tokens_to: Option<String>,
 }
 
 /// Hand over a person's open work or service tokens
@@ -190,14 +147,6 @@ async fn hand_over(
     let changed =
         api.hand_over(&asked, &from.id, to.work_to.as_deref(), to.tokens_to.as_deref()).await?;
     answer(&api, &asked, &id, changed).await
-}
-
-/// An account to join.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct JoinedAccount {
-    /// The ID of a person from single sign-on.
-    account: String,
 }
 
 /// Join an account from single sign-on to a person
@@ -227,17 +176,6 @@ async fn reset(api: Api, Path(id): Path<String>, asked: Asked, headers: HeaderMa
     api.prepare_people(&asked.principal).await?;
     let known = api.managed(&asked.principal, &id)?;
     Ok(show_link(&api, &headers, api.reset(&asked.principal, known).await?))
-}
-
-/// A person or team that can own work.
-#[derive(Debug, Serialize, ToSchema)]
-struct Owner {
-    /// The value for `owner` and `assignee`.
-    id: String,
-    /// The name to show.
-    name: String,
-    /// `person` or `team`.
-    kind: &'static str,
 }
 
 /// List the people and teams that can own work

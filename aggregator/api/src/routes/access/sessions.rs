@@ -1,6 +1,7 @@
 //! `/sessions`: the users who are signed in to the console.
 
 use wardmesh_domain::state::resources::sessions::Session;
+use wardmesh_model::access::sessions::ConsoleSession;
 
 use crate::http::page::take;
 use crate::routes::prelude::*;
@@ -10,38 +11,16 @@ operations! {
     DELETE "/api/v1/sessions/{id}" => revoke: RULE, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// A sign-in to the console.
-#[derive(Serialize, ToSchema)]
-struct ConsoleSession {
-    /// Session ID.
-    #[schema(example = "ses_5feceb66ffc86f38")]
-    id: String,
-    /// Name of the user.
-    name: String,
-    /// Sign-in method: `password`, `oidc` or `token`.
-    method: &'static str,
-    /// RBAC roles.
-    roles: Vec<&'static str>,
-    /// Site scope; null for all sites.
-    sites: Option<Vec<String>>,
-    /// Sign-in time.
-    at: String,
-    /// Expiry time.
-    until: String,
-}
-
-impl ConsoleSession {
-    fn of(session: &Session) -> Self {
-        let Session { name, at, login, .. } = session;
-        Self {
-            id: session.id(),
-            name: name.clone(),
-            method: session.method(),
-            roles: login.roles.iter().map(|role| role.as_str()).collect(),
-            sites: login.sites.as_ref().map(|all| all.iter().map(ToString::to_string).collect()),
-            at: time(*at),
-            until: time(login.until),
-        }
+fn console_session(session: &Session) -> ConsoleSession {
+    let Session { name, at, login, .. } = session;
+    ConsoleSession {
+        id: session.id(),
+        name: name.clone(),
+        method: session.method(),
+        roles: login.roles.iter().map(|role| role.as_str()).collect(),
+        sites: login.sites.as_ref().map(|all| all.iter().map(ToString::to_string).collect()),
+        at: time(*at),
+        until: time(login.until),
     }
 }
 
@@ -58,7 +37,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         (paging.limit, usize::MAX),
         |session| session.login.id().to_be_bytes().to_vec(),
         |session| view.is_open(session) && !api.is_idle(&view, session, view.at()),
-        |session| ConsoleSession::of(session),
+        |session| console_session(session),
     );
     Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), fresh.meta(&view)))
 }

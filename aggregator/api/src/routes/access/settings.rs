@@ -1,6 +1,7 @@
 //! `/access`: this node's settings for access control, and the stricter ones that are recommended.
 
 use wardmesh_domain::documents::{Account, BackupSchedule, LatestBackup};
+use wardmesh_model::access::settings::{AccessView, Recommendation};
 
 use crate::access::AccountKey;
 use crate::query::system::secret_review::review_secrets;
@@ -8,39 +9,6 @@ use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/access" => show: OVERSEE, Tenant, Page, Seconds, Never, Bearer;
-}
-
-/// Access control at the node serving the request.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = AccessSettings)]
-struct AccessView {
-    /// Whether the node has the key for local accounts.
-    local_accounts: bool,
-    /// Number of enabled people.
-    people: usize,
-    /// Number of local accounts that were enrolled with another key, and so cannot sign in here.
-    unreadable_accounts: usize,
-    /// The stricter settings that are off.
-    recommendations: Vec<Recommendation>,
-    /// `http.require_mfa`.
-    require_mfa: bool,
-    /// `http.idle_timeout`.
-    idle_timeout_seconds: Option<u64>,
-    /// `delivery.allowed_networks`.
-    allowed_networks: Vec<String>,
-    /// `delivery.secret_hosts`; empty unless the caller manages the cluster.
-    secret_hosts: Vec<String>,
-    /// The `NAME=HOST` pairs that the sinks and connectors use.
-    secret_hosts_in_use: Vec<String>,
-}
-
-/// A stricter setting that is off.
-#[derive(Debug, Serialize, ToSchema)]
-struct Recommendation {
-    /// The configuration key or flag.
-    setting: &'static str,
-    /// What is possible without it.
-    risk: String,
 }
 
 /// Get the node's access settings and recommendations

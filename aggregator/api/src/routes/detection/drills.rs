@@ -1,16 +1,19 @@
 //! `/drills`: timed exercises for staff.
 
 use axum::http::header;
+use wardmesh_detection::drills::{self, Exercise};
 use wardmesh_domain::state::resources::drills::{Drill, DrillAnswer, DrillStart};
+use wardmesh_model::choices::Exercises;
+use wardmesh_model::detection::drills::{
+    DrillDetail, DrillExercise, DrillSummary, NewDrill, NewDrillAnswer,
+};
 
-use crate::drill_scripts::{self, Exercise};
-use crate::http::choices::{Exercises, not_among};
+use crate::http::choices::not_among;
 use crate::http::page::{Paging, descending};
+use crate::routes::detection::drills::view::{drill_detail, drill_exercise, drill_summary};
 use crate::routes::prelude::*;
 
 mod view;
-
-use view::{DrillDetail, DrillExercise, DrillSummary};
 
 operations! {
     GET "/api/v1/drills" => list: SEE, Sites, Page, Seconds, List, Bearer;
@@ -20,51 +23,29 @@ operations! {
     POST "/api/v1/drills/{id}/answers" => answer: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// A drill to start.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewDrill {
-    /// Exercise name.
-    #[schema(inline, value_type = Exercises)]
-    exercise: String,
-}
-
-/// A participant's choice.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewDrillAnswer {
-    /// Step number, from 1.
-    #[schema(example = 1)]
-    step: u8,
-    /// Letter of the choice.
-    #[schema(example = "a")]
-    choice: String,
-}
-
-impl NewDrillAnswer {
-    fn validate(&self, view: &View<'_>, id: &str) -> Result<DrillAnswer, Problem> {
-        let (drill, exercise) = find(view, id)?;
-        if !view.is_participant(drill) {
-            return Err(Problem::new(
-                &kinds::FORBIDDEN,
-                "Only the participant can answer a drill.",
-            ));
-        }
-        let step = self.step.wrapping_sub(1);
-        let script = exercise.steps.get(usize::from(step)).ok_or_else(|| {
-            Problem::field("/step", format!("'step' must be from 1 to {}", exercise.steps.len()))
-        })?;
-        let letters: Vec<_> = script.lettered().map(|(letter, _)| letter).collect();
-        let letters: Vec<_> = letters.iter().map(String::as_str).collect();
-        let choice = letters.iter().position(|letter| *letter == self.choice);
-        let choice =
-            choice.ok_or_else(|| Problem::field("/choice", not_among(&self.choice, &letters)))?;
-        Ok(DrillAnswer { drill: drill.id, step, choice: choice as u8 })
+fn validate_new_drill_answer(
+    request: &NewDrillAnswer,
+    view: &View<'_>,
+    id: &str,
+) -> Result<DrillAnswer, Problem> {
+    let (drill, exercise) = find(view, id)?;
+    if !view.is_participant(drill) {
+        return Err(Problem::new(&kinds::FORBIDDEN, "Only the participant can answer a drill."));
     }
+    let step = request.step.wrapping_sub(1);
+    let script = exercise.steps.get(usize::from(step)).ok_or_else(|| {
+        Problem::field("/step", format!("'step' must be from 1 to {}", exercise.steps.len()))
+    })?;
+    let letters: Vec<_> = script.lettered().map(|(letter, _)| letter).collect();
+    let letters: Vec<_> = letters.iter().map(String::as_str).collect();
+    let choice = letters.iter().position(|letter| *letter == request.choice);
+    let choice =
+        choice.ok_or_else(|| Problem::field("/choice", not_among(&request.choice, &letters)))?;
+    Ok(DrillAnswer { drill: drill.id, step, choice: choice as u8 })
 }
 
 fn with_exercise(drill: &Drill) -> Option<(&Drill, &'static Exercise)> {
-    Some((drill, drill_scripts::named(&drill.start.exercise)?))
+    Some((drill, drills::named(&drill.start.exercise)?))
 }
 
 fn find<'a>(view: &'a View<'_>, id: &str) -> Result<(&'a Drill, &'static Exercise), Problem> {
@@ -75,7 +56,7 @@ fn find<'a>(view: &'a View<'_>, id: &str) -> Result<(&'a Drill, &'static Exercis
 
 fn detail(view: &View<'_>, id: &str) -> Result<DrillDetail, Problem> {
     find(view, id)
-        .map(|(drill, exercise)| DrillDetail::of(drill, exercise, view.is_participant(drill)))
+        .map(|(drill, exercise)| drill_detail(drill, exercise, view.is_participant(drill)))
 }
 
 /// List the exercises
@@ -85,12 +66,9 @@ fn detail(view: &View<'_>, id: &str) -> Result<DrillDetail, Problem> {
 async fn list_exercises(api: Api, asked: Asked) -> Reply {
     let paging = Paging::read(&asked)?;
     let fresh = api.freshen(&asked, Consistency::Local).await?;
-    let all = (0_u64..).zip(drill_scripts::all());
-    let taken = paging.take(
-        all,
-        |(position, _)| position.to_be_bytes(),
-        |(_, one)| DrillExercise::of(one),
-    )?;
+    let all = (0_u64..).zip(drills::all());
+    let taken =
+        paging.take(all, |(position, _)| position.to_be_bytes(), |(_, one)| drill_exercise(one))?;
     Ok(fresh.list(
         &asked,
         taken.items,
@@ -113,7 +91,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         &view,
         drills,
         |(drill, _)| descending(drill.id),
-        |(drill, exercise)| DrillSummary::of(drill, exercise),
+        |(drill, exercise)| drill_summary(drill, exercise),
     )
 }
 
@@ -124,7 +102,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     request_body = NewDrill,
     responses((status = 201, body = DrillDetail)))]
 async fn start(api: Api, asked: Asked, Body(NewDrill { exercise }): Body<NewDrill>) -> Reply {
-    if drill_scripts::named(&exercise).is_none() {
+    if drills::named(&exercise).is_none() {
         return Err(Problem::field("/exercise", not_among(&exercise, &Exercises::words())));
     }
     let start = DrillStart { exercise, sites: asked.principal.sites.clone().unwrap_or_default() };
@@ -160,7 +138,7 @@ async fn answer(
     Body(new): Body<NewDrillAnswer>,
 ) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
-    let answer = new.validate(&api.view(&asked), &id)?;
+    let answer = validate_new_drill_answer(&new, &api.view(&asked), &id)?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::DrillAnswer(answer)).await?;
     decided(receipt, "drill", &id)?;
     api.applied_here(index, WAIT_DEFAULT).await?;

@@ -1,13 +1,13 @@
 //! `/events`: sensor events in log order, each once, and a single event by the ID that evidence cites.
 
+use wardmesh_model::detection::events::EventSchema;
 use wardmesh_store::{EventPage, EventQuery, EventRef, NotAnEventRef};
 
 use crate::http::page::{Paging, Rows};
+use crate::query::detection::history::missing_period;
 use crate::routes::prelude::*;
 
 mod view;
-
-use view::EventSchema;
 
 operations! {
     GET "/api/v1/events" => list: SEE, Sites, Scan, Seconds, List, Bearer;
@@ -52,7 +52,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         meta.without_data =
             state.without_data(site.as_ref().map(std::slice::from_ref), since, until);
     }
-    meta.missing = found.missing.into_iter().map(Into::into).collect();
+    meta.missing = found.missing.into_iter().map(missing_period).collect();
     let page = paging.page(next.map(key), since, until);
     let mut rows = Rows::default();
     events.iter().for_each(|event| rows.push_by(|text| view::write(event, text)));

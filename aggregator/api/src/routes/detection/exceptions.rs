@@ -10,10 +10,14 @@ use wardmesh_domain::state::detection::suppression_terms::{HOSTS_MAX, NEVER, Ter
 use wardmesh_domain::state::detection::suppressions::{Scope, Suppress};
 use wardmesh_domain::state::exception_list::Exception;
 use wardmesh_inventory::local_time;
+use wardmesh_model::choices::Rules;
+use wardmesh_model::detection::exceptions::{ExceptionView, NewException};
+use wardmesh_model::detection::suppressions::{Lifting, Preview};
 
-use super::suppressions::{Lifting, Preview, covered};
-use crate::http::choices::{Rules, not_among};
+use super::suppressions::covered;
+use crate::http::choices::not_among;
 use crate::query::view::Pinned;
+use crate::routes::detection::suppressions::preview_of;
 use crate::routes::prelude::*;
 
 /// The longest DNS name.
@@ -25,40 +29,6 @@ operations! {
     POST "/api/v1/exceptions/{id}/end" => end: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// A reason why findings are not raised or not shown.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Exception)]
-struct ExceptionView {
-    /// Exception ID.
-    id: String,
-    /// `suppression`, `expected`, `role` or `vendor`.
-    kind: &'static str,
-    /// Names, addresses or prefixes of the acting hosts; empty for any.
-    who: Vec<String>,
-    /// A rule, a role or a vendor; null for every rule.
-    what: Option<String>,
-    /// Names, addresses, domains, services or classes of the targets; empty for any.
-    targets: Vec<String>,
-    /// Site ID; null for every site.
-    site: Option<String>,
-    /// Start time, if it is known.
-    from: Option<String>,
-    /// End time; null if it has none.
-    until: Option<String>,
-    /// `scheduled`, `active` or `ended`.
-    status: &'static str,
-    /// The reason given.
-    reason: String,
-    /// The user or token that added it.
-    by: String,
-    /// Times that it applied, at most one for each minute of traffic. Counted from apply version 4.
-    applied: u64,
-    /// Event time at which it last applied.
-    last_applied: Option<String>,
-    /// Number of findings that it hides now. The other kinds than `suppression` hide none.
-    hidden: usize,
-}
-
 fn status(one: &Exception, now: Timestamp) -> &'static str {
     match (one.from, one.until) {
         (_, Some(until)) if until <= now => "ended",
@@ -67,36 +37,34 @@ fn status(one: &Exception, now: Timestamp) -> &'static str {
     }
 }
 
-impl ExceptionView {
-    fn of(state: &Pinned<'_>, one: &Exception) -> Self {
-        let name = |end: &String| {
-            end.parse()
-                .ok()
-                .and_then(|id| state.summary(id))
-                .map_or_else(|| end.clone(), |device| device.name)
-        };
-        let (count, status) = (state.exception_count(&one.id), status(one, state.at()));
-        let mut hiding = state.suppressions().filter(|row| {
-            status == "active" && matches!(one.end, Intent::Lift(number) if number == row.number)
-        });
-        Self {
-            id: one.id.clone(),
-            kind: one.kind,
-            who: one.who.iter().map(name).collect(),
-            what: one.what.clone(),
-            targets: one.targets.iter().map(name).collect(),
-            site: one.site.as_ref().map(SiteId::to_string),
-            from: one.from.map(time),
-            until: one.until.map(time),
-            status,
-            reason: one.reason.clone(),
-            by: one.by.clone(),
-            applied: count.map_or(0, |count| count.count),
-            last_applied: count.map(|count| time(count.last)),
-            hidden: hiding
-                .next()
-                .map_or(0, |row| covered(state, (&row.what.scope, state.terms_of(row))).count()),
-        }
+fn exception_view(state: &Pinned<'_>, one: &Exception) -> ExceptionView {
+    let name = |end: &String| {
+        end.parse()
+            .ok()
+            .and_then(|id| state.summary(id))
+            .map_or_else(|| end.clone(), |device| device.name)
+    };
+    let (count, status) = (state.exception_count(&one.id), status(one, state.at()));
+    let mut hiding = state.suppressions().filter(|row| {
+        status == "active" && matches!(one.end, Intent::Lift(number) if number == row.number)
+    });
+    ExceptionView {
+        id: one.id.clone(),
+        kind: one.kind,
+        who: one.who.iter().map(name).collect(),
+        what: one.what.clone(),
+        targets: one.targets.iter().map(name).collect(),
+        site: one.site.as_ref().map(SiteId::to_string),
+        from: one.from.map(time),
+        until: one.until.map(time),
+        status,
+        reason: one.reason.clone(),
+        by: one.by.clone(),
+        applied: count.map_or(0, |count| count.count),
+        last_applied: count.map(|count| time(count.last)),
+        hidden: hiding
+            .next()
+            .map_or(0, |row| covered(state, (&row.what.scope, state.terms_of(row))).count()),
     }
 }
 
@@ -122,45 +90,11 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         let taken = paging.take(
             all.into_iter(),
             |one| one.id.clone().into_bytes(),
-            |one| ExceptionView::of(state, one),
+            |one| exception_view(state, one),
         )?;
         Ok(fresh.list(asked, taken.items, paging.page(taken.last, None, None), fresh.meta(state)))
     })
     .await
-}
-
-/// A suppression of the findings that match every given field.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct NewException {
-    /// Match findings of this rule.
-    #[schema(value_type = Option<Rules>, inline)]
-    pub(super) rule: Option<String>,
-    /// Match findings that concern only this site.
-    pub(super) site: Option<String>,
-    /// Match findings whose devices all have one of these addresses or prefixes, at most 256.
-    #[serde(default)]
-    pub(super) hosts: Vec<String>,
-    /// Match findings of the behaviour rules whose targets are all under this domain, or in this prefix.
-    #[schema(example = "example.com")]
-    pub(super) target: Option<String>,
-    /// Start time (RFC 3339). The default is now.
-    pub(super) from: Option<String>,
-    /// End time (RFC 3339). It may be left out with a target, or with a rule and hosts.
-    #[schema(example = "2027-01-31T00:00:00Z")]
-    pub(super) until: Option<String>,
-    /// IANA time zone of a `from` or `until` without an offset, such as `2027-01-30T22:00`.
-    #[schema(example = "Europe/Berlin")]
-    pub(super) tz: Option<String>,
-    /// Reason for the audit log, at most 1,000 bytes.
-    #[schema(example = "Switch maintenance")]
-    pub(super) reason: String,
-    /// Only `/suppressions` takes a device.
-    #[serde(skip)]
-    pub(super) device: Option<DeviceId>,
-    /// A finding's `subject`. With the rule `indicator-seen`, it needs no end.
-    #[serde(default)]
-    pub(super) subject: Option<String>,
 }
 
 fn prefix(text: &str) -> Option<IpNet> {
@@ -233,65 +167,67 @@ impl Period {
     }
 }
 
-impl NewException {
-    pub(super) fn read(self, now: Timestamp) -> Result<(Suppress, Terms), Problem> {
-        let scope = Scope {
-            device: self.device,
-            subject: self.subject,
-            ..read_scope(self.rule, self.site)?
-        };
-        if self.hosts.len() > HOSTS_MAX {
-            return Err(Problem::field(
+pub(super) fn read_new_exception(
+    request: NewException,
+    now: Timestamp,
+) -> Result<(Suppress, Terms), Problem> {
+    let scope = Scope {
+        device: request.device,
+        subject: request.subject,
+        ..read_scope(request.rule, request.site)?
+    };
+    if request.hosts.len() > HOSTS_MAX {
+        return Err(Problem::field(
+            "/hosts",
+            format!("at most {HOSTS_MAX} are allowed: combine them into prefixes"),
+        ));
+    }
+    let host = |text: &String| {
+        prefix(text).ok_or_else(|| {
+            Problem::field(
                 "/hosts",
-                format!("at most {HOSTS_MAX} are allowed: combine them into prefixes"),
+                format!("'{text:.80}' is not an address, or a prefix without host bits"),
+            )
+        })
+    };
+    let period =
+        Period::read(request.from.as_deref(), request.until.as_deref(), request.tz.as_deref())?;
+    let terms = Terms {
+        from: period.from,
+        hosts: request.hosts.iter().map(host).collect::<Result<_, _>>()?,
+        target: request.target.as_deref().map(read_target).transpose()?,
+    };
+    let is_one_indicator =
+        scope.rule.as_deref() == Some(RuleName::IndicatorSeen.as_str()) && scope.subject.is_some();
+    let is_narrow = terms.target.is_some()
+        || is_one_indicator
+        || scope.rule.is_some() && !terms.hosts.is_empty();
+    let until = match period.until {
+        _ if !scope.is_bounded() && terms.hosts.is_empty() && terms.target.is_none() => {
+            return Err(Problem::field(
+                "",
+                "at least one of 'rule', 'site', 'hosts' or 'target' is required",
             ));
         }
-        let host = |text: &String| {
-            prefix(text).ok_or_else(|| {
-                Problem::field(
-                    "/hosts",
-                    format!("'{text:.80}' is not an address, or a prefix without host bits"),
-                )
-            })
-        };
-        let period = Period::read(self.from.as_deref(), self.until.as_deref(), self.tz.as_deref())?;
-        let terms = Terms {
-            from: period.from,
-            hosts: self.hosts.iter().map(host).collect::<Result<_, _>>()?,
-            target: self.target.as_deref().map(read_target).transpose()?,
-        };
-        let is_one_indicator = scope.rule.as_deref() == Some(RuleName::IndicatorSeen.as_str())
-            && scope.subject.is_some();
-        let is_narrow = terms.target.is_some()
-            || is_one_indicator
-            || scope.rule.is_some() && !terms.hosts.is_empty();
-        let until = match period.until {
-            _ if !scope.is_bounded() && terms.hosts.is_empty() && terms.target.is_none() => {
-                return Err(Problem::field(
-                    "",
-                    "at least one of 'rule', 'site', 'hosts' or 'target' is required",
-                ));
-            }
-            None if is_narrow => NEVER,
-            None => {
-                return Err(Problem::field(
-                    "/until",
-                    "'until' is required without a target, or a rule and hosts",
-                ));
-            }
-            Some(until) if until > now && terms.from < Some(until) => until,
-            Some(_) if terms.from.is_none() => {
-                return Err(Problem::field("/until", "'until' must be in the future"));
-            }
-            Some(_) => {
-                return Err(Problem::field(
-                    "/until",
-                    "'until' must be in the future, and after 'from'",
-                ));
-            }
-        };
-        Ok((Suppress { scope, until }, terms))
-    }
+        None if is_narrow => NEVER,
+        None => {
+            return Err(Problem::field(
+                "/until",
+                "'until' is required without a target, or a rule and hosts",
+            ));
+        }
+        Some(until) if until > now && terms.from < Some(until) => until,
+        Some(_) if terms.from.is_none() => {
+            return Err(Problem::field("/until", "'until' must be in the future"));
+        }
+        Some(_) => {
+            return Err(Problem::field(
+                "/until",
+                "'until' must be in the future, and after 'from'",
+            ));
+        }
+    };
+    Ok((Suppress { scope, until }, terms))
 }
 
 /// Add an exception
@@ -306,10 +242,10 @@ impl NewException {
 async fn create(api: Api, asked: Asked, Body(new): Body<NewException>) -> Reply {
     let is_preview = asked.parameters().read::<bool>("preview")?.unwrap_or(false);
     let (why, site) = (reason(&new.reason, true)?, new.site.clone().unwrap_or_default());
-    let (what, terms) = new.read(api.view(&asked).at())?;
+    let (what, terms) = read_new_exception(new, api.view(&asked).at())?;
     if is_preview {
         let preview = api.read_pinned(asked, move |state, _| {
-            Ok(Json(Preview::of(state, (&what.scope, Some(&terms)))).into_response())
+            Ok(Json(preview_of(state, (&what.scope, Some(&terms)))).into_response())
         });
         return preview.await;
     }
@@ -331,7 +267,7 @@ async fn create(api: Api, asked: Asked, Body(new): Body<NewException>) -> Reply 
             .ok_or_else(|| Problem::no_such("exception", id))?;
         Ok(applied_at(
             index,
-            (StatusCode::CREATED, Json(ExceptionView::of(state, &made))).into_response(),
+            (StatusCode::CREATED, Json(exception_view(state, &made))).into_response(),
         ))
     })
     .await

@@ -6,12 +6,16 @@ use std::hash::{BuildHasher, Hasher};
 use axum::http::HeaderMap;
 use wardmesh_common::id::FindingId;
 use wardmesh_common::map::HashKey;
+use wardmesh_model::choices::{FindingStatuses, Rules, Severities, Verdicts};
+use wardmesh_model::detection::findings::FindingView;
 
-use crate::http::choices::{FindingOrders, FindingStatuses, Rules, Severities, Verdicts};
+use crate::http::choices::FindingOrders;
 use crate::http::conditional::Tag;
 use crate::http::page::take;
 use crate::query::lists::FindingQuery;
 use crate::query::view::Pinned;
+use crate::routes::detection::findings::packets::finding_packets;
+use crate::routes::detection::findings::view::{finding_view, finding_view_for, with_packets};
 use crate::routes::prelude::*;
 
 mod change;
@@ -19,10 +23,7 @@ mod counts;
 mod devices;
 mod packets;
 mod triage;
-mod view;
-
-use packets::FindingPackets;
-pub(crate) use view::FindingView;
+pub(crate) mod view;
 
 operations! {
     GET "/api/v1/findings" => list: SEE, Sites, Page, Seconds, List, Bearer;
@@ -106,7 +107,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
             (paging.limit, usize::MAX),
             |finding| query.key(finding),
             |_| true,
-            |finding| FindingView::for_devices(state, finding, &devices, linked_max),
+            |finding| finding_view_for(state, finding, &devices, linked_max),
         );
         let page = paging.page(taken.last, since, None);
         Ok(fresh.list(asked, taken.items, page, fresh.meta(state)))
@@ -128,11 +129,11 @@ async fn one(api: Api, Path(id): Path<String>, headers: HeaderMap, asked: Asked)
     let id = read_id(&id)?;
     let finding = api.finding(&asked.principal, id).await?;
     let packets =
-        FindingPackets::of(&api, &asked, &finding.ok_or_else(|| Problem::no_such("finding", id))?)
+        finding_packets(&api, &asked, &finding.ok_or_else(|| Problem::no_such("finding", id))?)
             .await;
     api.read_findings(asked, move |state, _| {
         let (view, tag) = find(state, id)?;
-        Ok(tag.on(fresh.one(state.applied(), view.with_packets(packets)), &headers))
+        Ok(tag.on(fresh.one(state.applied(), with_packets(view, packets)), &headers))
     })
     .await
 }
@@ -143,7 +144,7 @@ fn read_id(id: &str) -> Result<FindingId, Problem> {
 
 fn find(state: &Pinned<'_>, id: FindingId) -> Result<(FindingView, Tag), Problem> {
     let (finding, hash) = state.finding(id).ok_or_else(|| Problem::no_such("finding", id))?;
-    let view = FindingView::of(state, &finding, usize::MAX);
+    let view = finding_view(state, &finding, usize::MAX);
     // Names and reached devices change without the finding's row.
     let mut hasher = HashKey([0; 16]).build_hasher();
     hasher.write(&serde_json::to_vec(&view).unwrap_or_default());

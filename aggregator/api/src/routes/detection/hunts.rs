@@ -2,17 +2,20 @@
 
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::hunts::{NewSearch, Search};
+use wardmesh_model::detection::hunts::{HuntView, NewHunt};
 
+use self::view::with_remarks;
 use crate::http::body::Upload;
 use crate::http::page::descending;
+use crate::routes::detection::hunts::request::{hunt_options, indicators_of};
+use crate::routes::detection::hunts::view::{hunt_view, hunt_without_hits};
 use crate::routes::prelude::*;
 
 mod request;
 mod view;
 
 use crate::query::detection::hunts::Runner;
-use request::{Indicators, NewHunt};
-use view::HuntView;
+use request::Indicators;
 
 operations! {
     GET "/api/v1/hunts" => list: SEE, Sites, Page, Seconds, List, Bearer;
@@ -37,7 +40,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         &state,
         state.hunts(),
         |hunt| descending(hunt.id),
-        |hunt| HuntView::without_hits(&state, hunt),
+        |hunt| hunt_without_hits(&state, hunt),
     )
 }
 
@@ -49,7 +52,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let number: u64 = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
     let state = api.view(&asked);
-    Ok(fresh.one(state.applied(), HuntView::of(&state, &find(&state, number)?)))
+    Ok(fresh.one(state.applied(), hunt_view(&state, &find(&state, number)?)))
 }
 
 /// Start a hunt for indicators of compromise (IOCs)
@@ -65,20 +68,20 @@ async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     let read = aside(move || {
         let request: NewHunt = wardmesh_files::json(&bytes)
             .map_err(|cause| Problem::new(&kinds::INVALID_BODY, format!("{cause}.")))?;
-        request.list().map(|list| (request, list, permit))
+        indicators_of(&request).map(|list| (request, list, permit))
     });
     let (request, Indicators { list, has_terms, remarks }, permit) = read.await??;
     if has_terms && let Some(refusal) = api.view(&asked).needs_feature(Feature::IndicatorTerms) {
         return Err(refusal.into());
     }
-    let options = request.options(&api.view(&asked), asked.principal.sites.as_deref())?;
+    let options = hunt_options(&request, &api.view(&asked), asked.principal.sites.as_deref())?;
     let intent = Intent::StartSearch(NewSearch { options, list });
     let (receipt, id) = api.decide(&asked, reason(&request.reason, false)?, intent).await?;
     decided(receipt, "hunt", id)?;
     api.applied_here(id, WAIT_DEFAULT).await?;
 
     let hunt = find(&api.view(&asked), id)?;
-    let view = HuntView::of(&api.view(&asked), &hunt).with(remarks);
+    let view = with_remarks(hunt_view(&api.view(&asked), &hunt), remarks);
     let list = api.view(&asked).indicators_of(&hunt).into_owned();
     let (runner, scan) = Runner::prepare(&api, &asked.principal, hunt, list).await?;
     tokio::spawn(runner.run(scan, permit));
@@ -102,5 +105,5 @@ async fn stop(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     decided(receipt, "hunt", id)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
     let state = api.view(&asked);
-    Ok(applied_at(index, Json(HuntView::of(&state, &find(&state, id)?)).into_response()))
+    Ok(applied_at(index, Json(hunt_view(&state, &find(&state, id)?)).into_response()))
 }

@@ -3,12 +3,14 @@
 use wardmesh_detection::remote_access::{Sessions, Target};
 use wardmesh_domain::state::resources::remote_access::VendorKey;
 use wardmesh_inventory::flows::TOTALS_MAX;
+use wardmesh_model::choices::RemoteTools;
+use wardmesh_model::detection::remote_access::SessionView;
 use wardmesh_store::rollups::Grain;
 
-use crate::http::choices::{RemoteTools, SessionStatuses};
+use crate::http::choices::SessionStatuses;
 use crate::http::reuse::reused;
 use crate::http::traffic::{SpanParameters, ranked, searched};
-use crate::routes::inventory::flows::view::{HostView, Hosts, direction};
+use crate::routes::inventory::flows::view::{Hosts, direction};
 use crate::routes::inventory::flows::{span, wanted};
 use crate::routes::prelude::*;
 
@@ -17,39 +19,6 @@ mod vendors;
 operations! {
     GET "/api/v1/remote-access" => list: SEE, Sites, Scan, Seconds, List, Bearer;
     + vendors
-}
-
-/// Connections of one tool between two hosts, with no silence longer than five minutes.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = RemoteSession)]
-struct SessionView {
-    /// The site that saw the session.
-    site: String,
-    /// The remote end: the client, or the relay or server that the device connected to.
-    source: HostView,
-    /// The medical device.
-    device: HostView,
-    /// `inbound` if `source` opened the session, otherwise `outbound`.
-    direction: &'static str,
-    /// `rdp`, `vnc`, `ssh`, `telnet`, `teamviewer`, `anydesk` or `vpn`.
-    tool: &'static str,
-    /// Transport protocol.
-    transport: String,
-    /// Server port.
-    port: Option<u16>,
-    /// Time of the first packet.
-    start: String,
-    /// Time of the last packet so far.
-    end: String,
-    /// Bytes in both directions.
-    bytes: u64,
-    /// Bytes that the device sent.
-    bytes_sent: u64,
-    /// `approved`, `outside-window`, `unapproved`, or `unreviewed` for an inside source at a site
-    /// without vendors.
-    status: &'static str,
-    /// The vendor whose sources include the remote end.
-    vendor: Option<String>,
 }
 
 /// List remote access sessions

@@ -10,6 +10,7 @@ use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::settings::{
     Authorisation, DetectionSettings, HostRole, LearningPeriod,
 };
+use wardmesh_model::detection::settings::{HostAuthorisation, HostView, NewLearningPeriod};
 
 use crate::routes::prelude::*;
 
@@ -40,20 +41,6 @@ fn scope(asked: &Asked, site: Option<&str>) -> Result<Option<SiteId>, Problem> {
     }
     site.map(|site| site.parse::<SiteId>().map_err(|cause| Problem::field("/site", cause)))
         .transpose()
-}
-
-/// A learning period.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewLearningPeriod {
-    /// Site ID. Without it, the period applies to every site that has none of its own.
-    site: Option<String>,
-    /// A duration from `0s` to `365d`, or `null` for the default.
-    #[schema(example = "14d")]
-    period: Option<String>,
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
 }
 
 /// Set the learning period
@@ -90,51 +77,39 @@ async fn set_learning(api: Api, asked: Asked, Body(new): Body<NewLearningPeriod>
     .await
 }
 
-/// A host and its role.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct HostAuthorisation {
-    /// Site ID. Without it, a private address has the role at its network's home, and a public one at every site.
-    site: Option<String>,
-    /// An IP address, or a prefix no wider than /24 (IPv6: /64).
-    #[schema(example = "10.80.0.20")]
-    address: String,
-    /// `administration`, `scanner`, `monitoring`, `proxy`, `dhcp-server`, `dns-server`, `router` or `pump-server`.
-    #[schema(example = "scanner")]
-    role: String,
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
-}
-
-impl HostAuthorisation {
-    fn read(&self, asked: &Asked) -> Result<Authorisation, Problem> {
-        let role =
-            HostRole::ALL.iter().find(|role| role.as_str() == self.role).ok_or_else(|| {
-                let all: Vec<_> = HostRole::ALL.iter().map(|role| role.as_str()).collect();
-                Problem::field(
-                    "/role",
-                    format!("'{:.80}' is not one of {}", self.role, all.join(", ")),
-                )
-            })?;
-        let fault =
-            |fault: &str| Problem::field("/address", format!("'{:.80}' {fault}", self.address));
-        let prefix =
-            self.address.parse::<IpAddr>().map(IpNet::from).or_else(|_| self.address.parse());
-        let prefix = prefix.map_err(|_| fault("is not an IP address or prefix"))?;
-        let least = if prefix.addr().is_ipv4() { LENGTH_MIN.0 } else { LENGTH_MIN.1 };
-        if prefix.prefix_len() < least {
-            return Err(fault(&format!("is wider than /{least}")));
-        }
-        if prefix != prefix.trunc() {
-            return Err(fault(&format!(
-                "has host bits set: give {} or {}",
-                prefix.addr(),
-                prefix.trunc()
-            )));
-        }
-        Ok(Authorisation { site: scope(asked, self.site.as_deref())?, role: *role, prefix })
+fn read_host_authorisation(
+    authorisation: &HostAuthorisation,
+    asked: &Asked,
+) -> Result<Authorisation, Problem> {
+    let role =
+        HostRole::ALL.iter().find(|role| role.as_str() == authorisation.role).ok_or_else(|| {
+            let all: Vec<_> = HostRole::ALL.iter().map(|role| role.as_str()).collect();
+            Problem::field(
+                "/role",
+                format!("'{:.80}' is not one of {}", authorisation.role, all.join(", ")),
+            )
+        })?;
+    let fault = |fault: &str| {
+        Problem::field("/address", format!("'{:.80}' {fault}", authorisation.address))
+    };
+    let prefix = authorisation
+        .address
+        .parse::<IpAddr>()
+        .map(IpNet::from)
+        .or_else(|_| authorisation.address.parse());
+    let prefix = prefix.map_err(|_| fault("is not an IP address or prefix"))?;
+    let least = if prefix.addr().is_ipv4() { LENGTH_MIN.0 } else { LENGTH_MIN.1 };
+    if prefix.prefix_len() < least {
+        return Err(fault(&format!("is wider than /{least}")));
     }
+    if prefix != prefix.trunc() {
+        return Err(fault(&format!(
+            "has host bits set: give {} or {}",
+            prefix.addr(),
+            prefix.trunc()
+        )));
+    }
+    Ok(Authorisation { site: scope(asked, authorisation.site.as_deref())?, role: *role, prefix })
 }
 
 /// Moves the role of a private address to its network's home. Sites that reuse the range have other hosts there.
@@ -162,7 +137,7 @@ fn at_home(api: &Api, asked: &Asked, host: Authorisation) -> Result<Authorisatio
     request_body = HostAuthorisation,
     responses((status = 204, description = "The host is authorised.")))]
 async fn authorise(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) -> Reply {
-    let new = at_home(&api, &asked, host.read(&asked)?)?;
+    let new = at_home(&api, &asked, read_host_authorisation(&host, &asked)?)?;
     if new.role == HostRole::Administration
         && let Some(refusal) = api.view(&asked).needs_feature(Feature::Paging)
     {
@@ -177,7 +152,7 @@ async fn authorise(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) 
     request_body = HostAuthorisation,
     responses((status = 204, description = "The authorisation is revoked.")))]
 async fn revoke(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) -> Reply {
-    let named = host.read(&asked)?;
+    let named = read_host_authorisation(&host, &asked)?;
     let is_stored = api.view(&asked).rows::<DetectionSettings>().any(|settings| {
         settings.site == named.site
             && settings.hosts.iter().any(|one| (one.role, one.prefix) == (named.role, named.prefix))
@@ -192,27 +167,9 @@ async fn revoke(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) -> 
     commit(&api, &asked, &host.reason, intent, ("authorisation", name)).await
 }
 
-/// An authorised host.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-#[schema(as = AuthorisedHost)]
-struct HostView {
-    /// Site ID; `null` for every site.
-    site: Option<String>,
-    /// Prefix in CIDR notation.
-    address: String,
-    /// The job that the host may do.
-    role: &'static str,
-    /// The user or token that authorised it.
-    by: String,
-    /// The reason given.
-    reason: String,
-}
-
-impl HostView {
-    fn key(&self) -> Vec<u8> {
-        format!("{} {} {}", self.site.as_deref().unwrap_or_default(), self.role, self.address)
-            .into_bytes()
-    }
+fn host_key(host: &HostView) -> Vec<u8> {
+    format!("{} {} {}", host.site.as_deref().unwrap_or_default(), host.role, host.address)
+        .into_bytes()
 }
 
 /// List authorised hosts
@@ -233,6 +190,6 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         })
     });
     let mut hosts: Vec<_> = hosts.collect();
-    hosts.sort_by_cached_key(HostView::key);
-    request.answer(&state, hosts.into_iter(), HostView::key, HostView::clone)
+    hosts.sort_by_cached_key(host_key);
+    request.answer(&state, hosts.into_iter(), host_key, HostView::clone)
 }

@@ -6,9 +6,10 @@ use std::cmp::Reverse;
 use wardmesh_domain::state::detection::findings::Finding;
 use wardmesh_domain::state::detection::suppression_terms::Terms;
 use wardmesh_domain::state::detection::suppressions::{Scope, Suppression};
+use wardmesh_model::detection::exceptions::NewException;
+use wardmesh_model::detection::suppressions::{Lifting, NewSuppression, Preview, SuppressionView};
 
-use super::exceptions::NewException;
-use crate::http::choices::Rules;
+use super::exceptions::read_new_exception;
 use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 
@@ -21,132 +22,30 @@ operations! {
     POST "/api/v1/suppressions/{id}/lift" => lift: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// A temporary suppression of the findings that match every given field.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewSuppression {
-    /// Match findings of this rule.
-    #[schema(value_type = Option<Rules>, inline)]
-    rule: Option<String>,
-    /// Match findings that concern only this site.
-    site: Option<String>,
-    /// Match findings that concern only this device.
-    device: Option<String>,
-    /// Match findings with this `subject`.
-    subject: Option<String>,
-    /// Expiry time (RFC 3339).
-    #[schema(example = "2027-01-31T00:00:00Z")]
-    until: String,
-    /// Reason for the audit log, at most 1,000 bytes.
-    #[schema(example = "The new wing opens this month")]
-    reason: String,
+pub(super) fn preview_of(state: &Pinned<'_>, what: (&Scope, Option<&Terms>)) -> Preview {
+    let titles = covered(state, what).take(SHOWN_MAX).map(|finding| finding.title.clone());
+    Preview { hidden: covered(state, what).count(), titles: titles.collect() }
 }
 
-impl TryFrom<NewSuppression> for NewException {
-    type Error = Problem;
-
-    fn try_from(new: NewSuppression) -> Result<Self, Problem> {
-        let NewSuppression { rule, site, device, subject, until, reason } = new;
-        if [&rule, &site, &device, &subject].into_iter().all(Option::is_none) {
-            return Err(Problem::field(
-                "",
-                "at least one of 'rule', 'site', 'device' or 'subject' is required",
-            ));
-        }
-        let device = device
-            .map(|device| device.parse())
-            .transpose()
-            .map_err(|cause| Problem::field("/device", cause))?;
-        Ok(Self {
-            rule,
-            site,
-            device,
-            subject,
-            hosts: Vec::new(),
-            target: None,
-            from: None,
-            until: Some(until),
-            tz: None,
-            reason,
-        })
-    }
-}
-
-/// A temporary suppression of findings.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Suppression)]
-struct SuppressionView {
-    /// Suppression ID.
-    id: u64,
-    /// Match findings of this rule.
-    rule: Option<String>,
-    /// Match findings that concern only this site.
-    site: Option<String>,
-    /// Match findings that concern only this device.
-    device: Option<String>,
-    /// Match findings with this `subject`.
-    subject: Option<String>,
-    /// Match findings whose devices are all in these prefixes.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schema(required = false)]
-    hosts: Vec<String>,
-    /// Match findings whose targets are all under this domain or in this prefix.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    target: Option<String>,
-    /// Start time, if one was given.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    from: Option<String>,
-    /// Expiry time. Expired suppressions remain listed.
-    until: String,
-    /// Whether the suppression is in effect.
-    active: bool,
-    /// Reason for the suppression.
-    reason: String,
-    /// User who made the change.
-    by: String,
-    /// Creation time.
-    at: String,
-    /// Number of findings currently suppressed.
-    hidden: usize,
-}
-
-/// The findings that a suppression would hide.
-#[derive(Debug, Serialize, ToSchema)]
-pub(super) struct Preview {
-    /// Number of matching findings.
-    hidden: usize,
-    /// Titles of up to 20 matching findings.
-    titles: Vec<String>,
-}
-
-impl Preview {
-    pub(super) fn of(state: &Pinned<'_>, what: (&Scope, Option<&Terms>)) -> Self {
-        let titles = covered(state, what).take(SHOWN_MAX).map(|finding| finding.title.clone());
-        Self { hidden: covered(state, what).count(), titles: titles.collect() }
-    }
-}
-
-impl SuppressionView {
-    fn of(state: &Pinned<'_>, one: &Suppression) -> Self {
-        let Scope { rule, site, device, subject } = one.what.scope.clone();
-        let (active, terms) = (state.is_in_force(one), state.terms_of(one));
-        let Terms { from, hosts, target } = terms.cloned().unwrap_or_default();
-        Self {
-            id: one.number,
-            rule,
-            site: site.map(|site| site.to_string()),
-            device: device.map(|device| device.to_string()),
-            subject,
-            hosts: hosts.iter().map(ToString::to_string).collect(),
-            target,
-            from: from.map(time),
-            until: time(one.what.until),
-            active,
-            reason: one.reason.clone(),
-            by: one.by.clone(),
-            at: time(one.at),
-            hidden: if active { covered(state, (&one.what.scope, terms)).count() } else { 0 },
-        }
+fn suppression_view(state: &Pinned<'_>, one: &Suppression) -> SuppressionView {
+    let Scope { rule, site, device, subject } = one.what.scope.clone();
+    let (active, terms) = (state.is_in_force(one), state.terms_of(one));
+    let Terms { from, hosts, target } = terms.cloned().unwrap_or_default();
+    SuppressionView {
+        id: one.number,
+        rule,
+        site: site.map(|site| site.to_string()),
+        device: device.map(|device| device.to_string()),
+        subject,
+        hosts: hosts.iter().map(ToString::to_string).collect(),
+        target,
+        from: from.map(time),
+        until: time(one.what.until),
+        active,
+        reason: one.reason.clone(),
+        by: one.by.clone(),
+        at: time(one.at),
+        hidden: if active { covered(state, (&one.what.scope, terms)).count() } else { 0 },
     }
 }
 
@@ -177,7 +76,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         let mut taken = paging.take(
             active.into_iter().chain(ended),
             |one| (u128::from(has_ended(one)) << 64 | u128::from(!one.number)).to_be_bytes(),
-            |one| SuppressionView::of(state, one),
+            |one| suppression_view(state, one),
         )?;
         taken.items.sort_unstable_by_key(|one| Reverse(one.id));
         let page = paging.page(taken.last, None, Some(now));
@@ -199,10 +98,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 async fn create(api: Api, asked: Asked, Body(new): Body<NewSuppression>) -> Reply {
     let is_preview = asked.parameters().read::<bool>("preview")?.unwrap_or(false);
     let why = reason(&new.reason, true)?;
-    let (what, _) = NewException::try_from(new)?.read(api.view(&asked).at())?;
+    let (what, _) = read_new_exception(as_exception(new)?, api.view(&asked).at())?;
     if is_preview {
         let preview = api.read_pinned(asked, move |state, _| {
-            Ok(Json(Preview::of(state, (&what.scope, None))).into_response())
+            Ok(Json(preview_of(state, (&what.scope, None))).into_response())
         });
         return preview.await;
     }
@@ -212,19 +111,10 @@ async fn create(api: Api, asked: Asked, Body(new): Body<NewSuppression>) -> Repl
     api.read_pinned(asked, move |state, _| {
         let made = state.suppressions().rev().find(|one| one.number == index);
         let made = made.ok_or_else(|| Problem::no_such("suppression", index))?;
-        let body = Json(SuppressionView::of(state, made));
+        let body = Json(suppression_view(state, made));
         Ok(applied_at(index, (StatusCode::CREATED, body).into_response()))
     })
     .await
-}
-
-/// A request to end a suppression or another exception.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct Lifting {
-    /// Reason for the audit log, at most 1,000 bytes.
-    #[serde(default)]
-    pub(super) reason: String,
 }
 
 /// End a suppression immediately
@@ -243,4 +133,30 @@ async fn lift(
     let (receipt, index) = api.decide(&asked, why, Intent::Lift(number)).await?;
     decided(receipt, "suppression", id)?;
     Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
+}
+
+fn as_exception(new: NewSuppression) -> Result<NewException, Problem> {
+    let NewSuppression { rule, site, device, subject, until, reason } = new;
+    if [&rule, &site, &device, &subject].into_iter().all(Option::is_none) {
+        return Err(Problem::field(
+            "",
+            "at least one of 'rule', 'site', 'device' or 'subject' is required",
+        ));
+    }
+    let device = device
+        .map(|device| device.parse())
+        .transpose()
+        .map_err(|cause| Problem::field("/device", cause))?;
+    Ok(NewException {
+        rule,
+        site,
+        device,
+        subject,
+        hosts: Vec::new(),
+        target: None,
+        from: None,
+        until: Some(until),
+        tz: None,
+        reason,
+    })
 }

@@ -5,11 +5,14 @@ use std::hash::BuildHasher;
 
 use axum::http::HeaderMap;
 use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_model::envelope::Page;
+use wardmesh_model::inventory::devices::{DeviceDetail, EvidenceView};
 use wardmesh_vulnerabilities::exposures::Matcher;
 
 use crate::http::conditional::Tag;
-use crate::http::page::{LIMIT_MAX, Page};
+use crate::http::page::LIMIT_MAX;
 use crate::query::inventory::units::AnyDevice;
+use crate::routes::inventory::devices::view::{all_evidence, device_detail};
 use crate::routes::prelude::*;
 
 mod annotations;
@@ -31,8 +34,6 @@ mod removal;
 mod service;
 mod view;
 mod writable;
-
-use view::{DeviceDetail, EvidenceView};
 
 /// Devices looked at for one page without the index: a few milliseconds, during which the state is not changed.
 /// Filters that few match together give short pages.
@@ -71,7 +72,7 @@ async fn evidence(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let id = api.resolve_device(&asked, &id).await?;
     let state = api.view(&asked);
-    let views = EvidenceView::all_of(&*find(&state, id)?);
+    let views = all_evidence(&*find(&state, id)?);
     let page = Page { next: None, limit: LIMIT_MAX };
     Ok(fresh.list(&asked, views, page, fresh.meta(&state)))
 }
@@ -108,7 +109,7 @@ async fn detail_of(
     };
     let detail = assessor
         .scorer()
-        .assess(&device, unseen, |risk| DeviceDetail::of(&state, &units, &device, risk));
+        .assess(&device, unseen, |risk| device_detail(&state, &units, &device, risk));
     let network = state.network_of(&device).map(|one| (one.prefix, one.vlan, &one.name, &one.zone));
     let hash = state.hash_key().hash_one((
         state.hash_of(&device),

@@ -4,16 +4,18 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use wardmesh_inventory::flows::{PAGE_TOTALS, Position, TOTALS_MAX, Total, Totals};
+use wardmesh_model::inventory::flows::FlowView;
 use wardmesh_store::EVENTS_PER_PAGE_MAX;
 use wardmesh_store::rollups::{DAY, Grain, Query, floor};
 use wardmesh_vulnerabilities::exposures::{Selection, Standing};
 
-use self::view::{FlowView, Hosts};
+use self::view::Hosts;
 use crate::http::choices::{Buckets, FlowOrders};
 use crate::http::page::Paging;
 use crate::http::traffic::without_data;
 use crate::query::inventory::traffic::ArchivedFlows;
 use crate::routes::detection::events::{key, read_key};
+use crate::routes::inventory::flows::view::{flow_order, flow_view};
 use crate::routes::prelude::*;
 
 mod community_ids;
@@ -146,9 +148,9 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         let (wanted, mut hosts) =
             (query.devices.into_iter().flatten().collect(), Hosts::new(&api, &principal));
         let mut views: Vec<_> =
-            totals.iter().zip(ids).map(|total| FlowView::of(total, &wanted, &mut hosts)).collect();
+            totals.iter().zip(ids).map(|total| flow_view(total, &wanted, &mut hosts)).collect();
         if !by_size {
-            views.sort_by(|one, other| one.order().cmp(&other.order()));
+            views.sort_by(|one, other| flow_order(one).cmp(&flow_order(other)));
         }
         views
     });

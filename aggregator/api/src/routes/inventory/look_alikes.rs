@@ -1,6 +1,7 @@
 //! `/look-alikes`: the answers that name fleets.
 
 use wardmesh_inventory::look_alikes::Wording;
+use wardmesh_model::inventory::look_alikes::{AnswerBody, AnswerView};
 
 use crate::query::inventory::look_alikes::{self, Counted, NewAnswer, word};
 use crate::routes::prelude::*;
@@ -11,55 +12,25 @@ operations! {
     DELETE "/api/v1/look-alikes/{id}" => remove: LABEL, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// An answer about the hosts that share a service and a maker of network interfaces.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = LookAlikeAnswer)]
-struct AnswerView {
-    /// Answer ID.
-    id: String,
-    /// The service, as in the device field `looks_like`.
-    service: String,
-    /// The service in words.
-    title: String,
-    /// The registrants of the MAC addresses, as in the device field `mac_vendor`.
-    registrants: Vec<String>,
-    /// A class, `mixed` or `ignore`.
-    answer: String,
-    /// Manufacturer; null if unknown.
-    vendor: Option<String>,
-    /// Model; null if unknown.
-    model: Option<String>,
-    /// The sites that it is limited to; empty for all.
-    sites: Vec<String>,
-    /// Number of devices that it covers.
-    devices: u32,
-    /// The author.
-    by: String,
-    /// Time of the answer.
-    at: String,
-}
-
 /// `None` for an empty text.
 pub(super) fn given(text: &str) -> Option<String> {
     (!text.is_empty()).then(|| text.to_owned())
 }
 
-impl AnswerView {
-    fn of(Counted { answer, devices }: &Counted) -> Self {
-        let value = &answer.value;
-        Self {
-            id: answer.id.clone(),
-            service: value.service.clone(),
-            title: Wording::of(&value.service).map(|words| words.title()).unwrap_or_default(),
-            registrants: value.registrants.clone(),
-            answer: word(value).to_owned(),
-            vendor: given(&value.vendor),
-            model: given(&value.model),
-            sites: answer.sites.iter().map(SiteId::to_string).collect(),
-            devices: *devices,
-            by: value.by.clone(),
-            at: time(value.at),
-        }
+fn answer_view(Counted { answer, devices }: &Counted) -> AnswerView {
+    let value = &answer.value;
+    AnswerView {
+        id: answer.id.clone(),
+        service: value.service.clone(),
+        title: Wording::of(&value.service).map(|words| words.title()).unwrap_or_default(),
+        registrants: value.registrants.clone(),
+        answer: word(value).to_owned(),
+        vendor: given(&value.vendor),
+        model: given(&value.model),
+        sites: answer.sites.iter().map(SiteId::to_string).collect(),
+        devices: *devices,
+        by: value.by.clone(),
+        at: time(value.at),
     }
 }
 
@@ -76,32 +47,7 @@ fn key(Counted { answer, .. }: &Counted) -> Vec<u8> {
 async fn list(api: Api, request: ListRequest) -> Reply {
     let mut all = look_alikes::list(&api, &request.asked).await?;
     all.sort_by_cached_key(key);
-    request.answer(&api.view(&request.asked), all.into_iter(), key, AnswerView::of)
-}
-
-/// An answer to store.
-#[derive(Debug, Deserialize, ToSchema)]
-#[schema(as = NewLookAlikeAnswer)]
-#[serde(deny_unknown_fields)]
-struct AnswerBody {
-    /// The service, as in the device field `looks_like`.
-    #[schema(example = "tcp/7410")]
-    service: String,
-    /// The registrants that it covers, as in the device field `mac_vendor`; at most 16.
-    registrants: Vec<String>,
-    /// A class; `mixed` if the units differ; `ignore` if they are no equipment.
-    #[schema(example = "infusion-pump")]
-    answer: String,
-    /// Manufacturer, at most 128 bytes.
-    vendor: Option<String>,
-    /// Model, at most 128 bytes.
-    model: Option<String>,
-    /// The sites that it is limited to. By default, all of the caller's.
-    #[serde(default)]
-    sites: Vec<String>,
-    /// Reason for the audit log, at most 1,000 bytes.
-    #[serde(default)]
-    reason: String,
+    request.answer(&api.view(&request.asked), all.into_iter(), key, answer_view)
 }
 
 /// Name the hosts that share a service and a MAC registrant
@@ -125,7 +71,7 @@ async fn set(api: Api, asked: Asked, Body(body): Body<AnswerBody>) -> Reply {
     let (id, index) = look_alikes::answer(&api, &asked, new, reason(&body.reason, false)?).await?;
     let stored = look_alikes::list(&api, &asked).await?.into_iter().find(|one| one.answer.id == id);
     let stored = stored.ok_or_else(|| crate::query::Error::no_such("answer", id))?;
-    Ok(applied_at(index, Json(AnswerView::of(&stored)).into_response()))
+    Ok(applied_at(index, Json(answer_view(&stored)).into_response()))
 }
 
 /// Undo an answer about look-alikes

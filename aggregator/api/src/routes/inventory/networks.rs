@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use wardmesh_domain::state::inventory::homes::SharedNetwork;
 use wardmesh_domain::state::inventory::networks::{Network, NetworkChange, SiteNetwork};
 use wardmesh_inventory::networks::list::{Draft, prefix};
+use wardmesh_model::inventory::networks::{NetworkView, NewNetwork};
 
-use crate::http::body::{Change, given};
 use crate::query::inventory::networks::commit;
 use crate::routes::prelude::*;
 
@@ -24,52 +24,24 @@ operations! {
     + import, switches, uses
 }
 
-/// An IP network of a site.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Network)]
-struct NetworkView {
-    /// ID of its home site.
-    site: String,
-    /// Prefix in CIDR notation.
-    prefix: String,
-    /// Display name.
-    name: Option<String>,
-    /// VLAN ID.
-    vlan: Option<u16>,
-    /// Zone, such as `clinical`, `server`, `guest` or `vpn`.
-    zone: Option<String>,
-    /// Whether its addresses mean the same hosts at every site.
-    shared: bool,
-    /// Origin: `configured`, or `learned` from traffic.
-    source: &'static str,
-    /// Other sites whose sensors see its hosts. What they see counts once, at its home.
-    seen_at: Vec<String>,
-    /// Why this site is its home: `listing`, or `connections` if it is the nearest of the sites
-    /// that saw the same ones. Null if no other site sees it.
-    home_reason: Option<&'static str>,
-    /// Whether the network is configured and no sensor has seen it for 24 hours; null while a
-    /// change is being evaluated.
-    blind_spot: Option<bool>,
-    /// Time of the latest traffic from the network, to ten minutes.
-    last_seen: Option<String>,
-}
-
-impl NetworkView {
-    fn of(state: &View<'_>, row: &SiteNetwork, others: Option<&SharedNetwork>) -> Self {
-        let Network { site, prefix, name, vlan, zone, shared, .. } = row.network.clone();
-        Self {
-            site: site.to_string(),
-            prefix: prefix.to_string(),
-            name: Some(name).filter(|name| !name.is_empty()),
-            vlan,
-            zone: Some(zone).filter(|zone| !zone.is_empty()),
-            shared,
-            source: if row.configured { "configured" } else { "learned" },
-            seen_at: others.iter().flat_map(|one| &one.far).map(SiteId::to_string).collect(),
-            home_reason: others.map(|one| one.basis.as_str()),
-            blind_spot: state.is_blind_spot(row),
-            last_seen: time_of(row.last_seen),
-        }
+fn network_view(
+    state: &View<'_>,
+    row: &SiteNetwork,
+    others: Option<&SharedNetwork>,
+) -> NetworkView {
+    let Network { site, prefix, name, vlan, zone, shared, .. } = row.network.clone();
+    NetworkView {
+        site: site.to_string(),
+        prefix: prefix.to_string(),
+        name: Some(name).filter(|name| !name.is_empty()),
+        vlan,
+        zone: Some(zone).filter(|zone| !zone.is_empty()),
+        shared,
+        source: if row.configured { "configured" } else { "learned" },
+        seen_at: others.iter().flat_map(|one| &one.far).map(SiteId::to_string).collect(),
+        home_reason: others.map(|one| one.basis.as_str()),
+        blind_spot: state.is_blind_spot(row),
+        last_seen: time_of(row.last_seen),
     }
 }
 
@@ -103,38 +75,8 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         &state,
         rows,
         |(row, _)| key(&row.network),
-        |(row, others)| NetworkView::of(&state, row, others.as_ref()),
+        |(row, others)| network_view(&state, row, others.as_ref()),
     )
-}
-
-/// A network to create or update. An omitted member keeps its value; null clears it.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewNetwork {
-    /// Site ID.
-    site: String,
-    /// Prefix in CIDR notation, without host bits.
-    #[schema(example = "10.20.0.0/24")]
-    prefix: String,
-    /// Display name, at most 128 bytes.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>)]
-    name: Change<String>,
-    /// VLAN ID, from 1 to 4094.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<u16>)]
-    vlan: Change<u16>,
-    /// Zone, at most 128 bytes. Stored in lower case.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>)]
-    zone: Change<String>,
-    /// Whether its addresses mean the same hosts at every site.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<bool>)]
-    shared: Change<bool>,
-    /// Reason for the audit log, at most 1,000 bytes.
-    #[serde(default)]
-    reason: String,
 }
 
 /// Create or update a site network
@@ -162,7 +104,7 @@ async fn set(api: Api, asked: Asked, Body(new): Body<NewNetwork>) -> Reply {
     let (row, others) = all
         .find(|(row, _)| (&row.network.site, row.network.prefix) == (&draft.site, draft.prefix))
         .ok_or_else(|| Problem::no_such("network", draft.prefix))?;
-    Ok(applied_at(index, Json(NetworkView::of(&state, &row, others.as_ref())).into_response()))
+    Ok(applied_at(index, Json(network_view(&state, &row, others.as_ref())).into_response()))
 }
 
 /// Delete a site network

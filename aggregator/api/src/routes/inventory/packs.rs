@@ -7,6 +7,9 @@ use wardmesh_domain::state::inventory::facts::is_recorded;
 use wardmesh_domain::state::resources::packs::Pack;
 use wardmesh_inventory::classify::{ImportedPack, Knowledge};
 use wardmesh_inventory::profiling::{differences, reclassified};
+use wardmesh_model::inventory::packs::{
+    PackPreview, PackResult, PackSummary, PackView, Reclassification,
+};
 
 use crate::http::body::PackText;
 use crate::http::openapi::IntoParams;
@@ -25,85 +28,17 @@ operations! {
     DELETE "/api/v1/packs/{name}" => remove: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
-/// The content of a fingerprint pack.
-#[derive(Debug, Default, Serialize, ToSchema)]
-struct PackSummary {
-    /// Pack name.
-    name: String,
-    /// `toml` or `recog`; null if the pack cannot be compiled.
-    format: Option<&'static str>,
-    /// Number of usable rules, products and fingerprints.
-    rules: usize,
-    /// Number of examples that passed.
-    examples: usize,
-    /// Parts of the pack that have no effect, and why.
-    warnings: Vec<String>,
-}
-
-impl PackSummary {
-    fn of(pack: &ImportedPack) -> Self {
-        let unrecorded = pack.keys().into_iter().filter(|key| !is_recorded(key));
-        let unrecorded = unrecorded
-            .map(|key| format!("'{key}' is not recorded for devices, so no rule can match it"));
-        Self {
-            name: pack.name().to_owned(),
-            format: Some(pack.format()),
-            rules: pack.rules(),
-            examples: pack.examples(),
-            warnings: pack.warnings().iter().cloned().chain(unrecorded).collect(),
-        }
+fn pack_summary(pack: &ImportedPack) -> PackSummary {
+    let unrecorded = pack.keys().into_iter().filter(|key| !is_recorded(key));
+    let unrecorded = unrecorded
+        .map(|key| format!("'{key}' is not recorded for devices, so no rule can match it"));
+    PackSummary {
+        name: pack.name().to_owned(),
+        format: Some(pack.format()),
+        rules: pack.rules(),
+        examples: pack.examples(),
+        warnings: pack.warnings().iter().cloned().chain(unrecorded).collect(),
     }
-}
-
-/// An imported fingerprint pack.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Pack)]
-struct PackView {
-    #[serde(flatten)]
-    summary: PackSummary,
-    /// Size in bytes.
-    bytes: usize,
-    /// User who imported the pack.
-    by: String,
-    /// Time of the import.
-    at: String,
-}
-
-/// The result of importing or removing a pack.
-#[derive(Debug, Serialize, ToSchema)]
-struct PackResult {
-    /// The imported pack; null for a removal.
-    pack: Option<PackSummary>,
-    /// The effect on devices; null unless this is a dry run.
-    preview: Option<PackPreview>,
-}
-
-/// How a change of packs would reclassify devices.
-#[derive(Debug, Default, Serialize, ToSchema)]
-struct PackPreview {
-    /// Number of devices examined.
-    examined: usize,
-    /// Whether every device was examined. A dry run stops after 5 seconds.
-    complete: bool,
-    /// Number of examined devices that would change.
-    changed: usize,
-    /// Number of devices in `changes`, at most 1,000.
-    listed: usize,
-    /// The attributes that would change.
-    changes: Vec<Reclassification>,
-}
-
-/// A change to one attribute of a device.
-#[derive(Debug, Serialize, ToSchema)]
-struct Reclassification {
-    /// Device ID.
-    device: String,
-    /// Attribute, such as `class` or `os`.
-    field: &'static str,
-    /// Current value.
-    before: Option<String>,
-    /// Value after the change.
-    after: Option<String>,
 }
 
 #[derive(IntoParams)]
@@ -139,7 +74,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         |(row, _)| row.pack.name.as_bytes().to_vec(),
         |(row, result)| PackView {
             summary: match result {
-                Ok(pack) => PackSummary::of(pack),
+                Ok(pack) => pack_summary(pack),
                 Err(cause) => PackSummary {
                     name: row.pack.name.clone(),
                     warnings: vec![cause.to_string()],
@@ -180,7 +115,7 @@ async fn import(
     .await?;
     let compiled =
         compiled.map_err(|cause| Problem::new(&kinds::INVALID_BODY, cause.to_string()))?;
-    let (summary, intent) = (Some(PackSummary::of(&compiled)), Intent::ImportPack(pack));
+    let (summary, intent) = (Some(pack_summary(&compiled)), Intent::ImportPack(pack));
     if !dry_run {
         return commit(&api, &asked, (&name, intent), summary).await;
     }

@@ -2,17 +2,19 @@
 
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
+use wardmesh_model::choices::QuestionKinds;
+use wardmesh_model::inventory::questions::{KINDS, QuestionSubject, QuestionView, QuestionWrite};
 use wardmesh_query::inventory::questions::look_alikes::KIND as LOOK_ALIKES;
 use wardmesh_query::inventory::questions::products::NONE;
 use wardmesh_query::inventory::questions::{self, Question, Write};
 
-use self::group::GroupView;
 use crate::access::hash;
-use crate::http::choices::{QuestionKinds, not_among};
+use crate::http::choices::not_among;
 use crate::query::Error;
 use crate::query::inventory::look_alikes;
 use crate::query::long_reads::Weighed;
 use crate::query::requester::Requester;
+use crate::routes::inventory::questions::group::{group_view, with_samples};
 use crate::routes::prelude::*;
 
 mod group;
@@ -24,131 +26,65 @@ operations! {
 /// The subjects that a summary names.
 const NAMED_MAX: usize = 3;
 
-/// An open question about one or more like subjects.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = OpenQuestion)]
-struct QuestionView {
-    /// Question ID. It changes with the subjects.
-    id: String,
-    /// Kind of question.
-    #[schema(inline, value_type = QuestionKinds)]
-    kind: &'static str,
-    /// Site ID; null if the answer holds for all sites.
-    site: Option<String>,
-    /// The question about each subject.
-    question: String,
-    /// The first subjects' names, and the number of the rest.
-    subject: String,
-    /// All subjects.
-    subjects: Vec<QuestionSubject>,
-    /// The proposed answer; empty if the evidence favours none.
-    proposed: String,
-    /// The other usual answers.
-    alternatives: Vec<String>,
-    /// The behaviour while the question is open.
-    meanwhile: &'static str,
-    /// Number of devices that the answer affects.
-    devices: u32,
-    /// Number of medical devices among them.
-    medical_devices: u32,
-    /// The request that answers it.
-    write: QuestionWrite,
-    /// IDs of three units to check, in a question about look-alikes.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    samples: Vec<String>,
-    /// The hosts of a question about look-alikes.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    group: Option<GroupView>,
-}
-
-/// An address, network, device, model or MAC registrant in question.
-#[derive(Debug, Serialize, ToSchema)]
-struct QuestionSubject {
-    /// The value that names it in the request.
-    key: String,
-    /// Display name.
-    name: String,
-    /// Device ID; null for a network, model or registrant.
-    device: Option<String>,
-    /// The reason for the question.
-    evidence: String,
-}
-
-/// An ordinary POST request, with its own permission and audit entry.
-#[derive(Debug, Serialize, ToSchema)]
-struct QuestionWrite {
-    /// Path below `/api/v1`.
-    path: &'static str,
-    /// The body, with the proposed answer and no subject.
-    #[schema(value_type = Object)]
-    body: Value,
-    /// JSON pointer to the answer. An array takes several answers, or is empty for `none`.
-    answer_at: String,
-    /// JSON pointer to the subject's key. An array takes several; otherwise send one request for each.
-    subject_at: &'static str,
-}
-
-impl QuestionWrite {
-    fn of(Question { site, topic, .. }: &Question) -> Self {
-        let site = site.as_ref().map(SiteId::as_str);
-        let answer = &topic.proposed;
-        let reason = "Answer to a question";
-        match &topic.write {
-            Write::AddressUse => Self {
-                path: "/networks/uses",
-                body: json!({"site": site, "address": "", "use": answer, "reason": reason}),
-                answer_at: "/use".to_owned(),
-                subject_at: "/address",
-            },
-            Write::Zone => Self {
-                path: "/networks",
-                body: json!({"site": site, "prefix": "", "zone": answer, "reason": reason}),
-                answer_at: "/zone".to_owned(),
-                subject_at: "/prefix",
-            },
-            Write::Home { is_shared } => Self {
-                path: "/networks",
-                body: json!({"site": answer, "prefix": "", "shared": is_shared, "reason": reason}),
-                answer_at: "/site".to_owned(),
-                subject_at: "/prefix",
-            },
-            Write::Role => Self {
-                path: "/detection/hosts",
-                body: json!({"site": site, "address": "", "role": answer, "reason": reason}),
-                answer_at: "/role".to_owned(),
-                subject_at: "/address",
-            },
-            Write::Label(field) => Self {
-                path: "/devices/labels",
-                body: json!({"ids": [], "labels": {field.to_string(): answer, "reason": reason}}),
-                answer_at: format!("/labels/{field}"),
-                subject_at: "/ids",
-            },
-            Write::LookAlike(group) => {
-                let sites = Vec::from_iter(group.scope.iter().map(SiteId::as_str));
-                Self {
-                    path: "/look-alikes",
-                    body: json!({"service": group.service, "registrants": [], "answer": answer, "sites": sites}),
-                    answer_at: "/answer".to_owned(),
-                    subject_at: "/registrants",
-                }
+fn question_write(Question { site, topic, .. }: &Question) -> QuestionWrite {
+    let site = site.as_ref().map(SiteId::as_str);
+    let answer = &topic.proposed;
+    let reason = "Answer to a question";
+    match &topic.write {
+        Write::AddressUse => QuestionWrite {
+            path: "/networks/uses",
+            body: json!({"site": site, "address": "", "use": answer, "reason": reason}),
+            answer_at: "/use".to_owned(),
+            subject_at: "/address",
+        },
+        Write::Zone => QuestionWrite {
+            path: "/networks",
+            body: json!({"site": site, "prefix": "", "zone": answer, "reason": reason}),
+            answer_at: "/zone".to_owned(),
+            subject_at: "/prefix",
+        },
+        Write::Home { is_shared } => QuestionWrite {
+            path: "/networks",
+            body: json!({"site": answer, "prefix": "", "shared": is_shared, "reason": reason}),
+            answer_at: "/site".to_owned(),
+            subject_at: "/prefix",
+        },
+        Write::Role => QuestionWrite {
+            path: "/detection/hosts",
+            body: json!({"site": site, "address": "", "role": answer, "reason": reason}),
+            answer_at: "/role".to_owned(),
+            subject_at: "/address",
+        },
+        Write::Label(field) => QuestionWrite {
+            path: "/devices/labels",
+            body: json!({"ids": [], "labels": {field.to_string(): answer, "reason": reason}}),
+            answer_at: format!("/labels/{field}"),
+            subject_at: "/ids",
+        },
+        Write::LookAlike(group) => {
+            let sites = Vec::from_iter(group.scope.iter().map(SiteId::as_str));
+            QuestionWrite {
+                path: "/look-alikes",
+                body: json!({"service": group.service, "registrants": [], "answer": answer, "sites": sites}),
+                answer_at: "/answer".to_owned(),
+                subject_at: "/registrants",
             }
-            Write::FirmwareList { vendor } => Self {
-                path: "/models/firmware-list",
-                body: json!({"vendor": vendor, "model": "", "list": answer, "reason": reason}),
-                answer_at: "/list".to_owned(),
+        }
+        Write::FirmwareList { vendor } => QuestionWrite {
+            path: "/models/firmware-list",
+            body: json!({"vendor": vendor, "model": "", "list": answer, "reason": reason}),
+            answer_at: "/list".to_owned(),
+            subject_at: "/model",
+        },
+        Write::Link { vendor } => {
+            let offered =
+                [answer].into_iter().chain(&topic.alternatives).filter(|one| *one != NONE);
+            let vendor = Some(vendor).filter(|vendor| !vendor.is_empty());
+            QuestionWrite {
+                path: "/models/links",
+                body: json!({"vendor": vendor, "model": "", "is": [answer], "is_not": Vec::from_iter(offered)}),
+                answer_at: "/is".to_owned(),
                 subject_at: "/model",
-            },
-            Write::Link { vendor } => {
-                let offered =
-                    [answer].into_iter().chain(&topic.alternatives).filter(|one| *one != NONE);
-                let vendor = Some(vendor).filter(|vendor| !vendor.is_empty());
-                Self {
-                    path: "/models/links",
-                    body: json!({"vendor": vendor, "model": "", "is": [answer], "is_not": Vec::from_iter(offered)}),
-                    answer_at: "/is".to_owned(),
-                    subject_at: "/model",
-                }
             }
         }
     }
@@ -175,40 +111,38 @@ fn key(question: &Question) -> Vec<u8> {
         .collect()
 }
 
-impl QuestionView {
-    fn of(question: &Question) -> Self {
-        let Question { site, topic, subjects, dependents, .. } = question;
-        let mut subject =
-            Vec::from_iter(subjects.iter().take(NAMED_MAX).map(|one| one.name.as_str())).join(", ");
-        if subjects.len() > NAMED_MAX {
-            subject += &format!(" and {} more", subjects.len() - NAMED_MAX);
-        }
-        let subjects = subjects.iter().map(|one| QuestionSubject {
-            key: one.key.clone(),
-            name: one.name.clone(),
-            device: one.device.map(|id| id.to_string()),
-            evidence: one.evidence.clone(),
-        });
-        let group = match &topic.write {
-            Write::LookAlike(group) => Some(GroupView::of(group)),
-            _ => None,
-        };
-        Self {
-            id: id(question),
-            kind: topic.kind,
-            site: site.as_ref().map(SiteId::to_string),
-            question: topic.text.clone(),
-            subject,
-            subjects: subjects.collect(),
-            proposed: topic.proposed.clone(),
-            alternatives: topic.alternatives.clone(),
-            meanwhile: topic.meanwhile,
-            devices: dependents.all,
-            medical_devices: dependents.medical,
-            write: QuestionWrite::of(question),
-            samples: group.as_ref().map(GroupView::samples).unwrap_or_default(),
-            group,
-        }
+fn question_view(question: &Question) -> QuestionView {
+    let Question { site, topic, subjects, dependents, .. } = question;
+    let mut subject =
+        Vec::from_iter(subjects.iter().take(NAMED_MAX).map(|one| one.name.as_str())).join(", ");
+    if subjects.len() > NAMED_MAX {
+        subject += &format!(" and {} more", subjects.len() - NAMED_MAX);
+    }
+    let subjects = subjects.iter().map(|one| QuestionSubject {
+        key: one.key.clone(),
+        name: one.name.clone(),
+        device: one.device.map(|id| id.to_string()),
+        evidence: one.evidence.clone(),
+    });
+    let group = match &topic.write {
+        Write::LookAlike(group) => Some(group_view(group)),
+        _ => None,
+    };
+    QuestionView {
+        id: id(question),
+        kind: topic.kind,
+        site: site.as_ref().map(SiteId::to_string),
+        question: topic.text.clone(),
+        subject,
+        subjects: subjects.collect(),
+        proposed: topic.proposed.clone(),
+        alternatives: topic.alternatives.clone(),
+        meanwhile: topic.meanwhile,
+        devices: dependents.all,
+        medical_devices: dependents.medical,
+        write: question_write(question),
+        samples: group.as_ref().map(with_samples).unwrap_or_default(),
+        group,
     }
 }
 
@@ -224,8 +158,8 @@ impl QuestionView {
 async fn list(api: Api, request: ListRequest) -> Reply {
     let site: Option<SiteId> = request.asked.parameters().read("site")?;
     let kind: Option<String> = request.asked.parameters().read("kind")?;
-    if let Some(unknown) = kind.as_deref().filter(|kind| !questions::KINDS.contains(kind)) {
-        return Err(Problem::parameter("kind", not_among(unknown, &questions::KINDS)));
+    if let Some(unknown) = kind.as_deref().filter(|kind| !KINDS.contains(kind)) {
+        return Err(Problem::parameter("kind", not_among(unknown, &KINDS)));
     }
     let is_wanted = |wanted: &str| kind.as_ref().is_none_or(|kind| kind == wanted);
     // These come from the index, so they are always current and never wait for the scan of the sites.
@@ -248,7 +182,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         &api.view(&request.asked),
         all.into_iter(),
         |one| key(one),
-        |one| QuestionView::of(one),
+        |one| question_view(one),
     )
 }
 

@@ -2,25 +2,15 @@
 
 use wardmesh_domain::state::inventory::oui::BLOCKS_PER_COMMAND_MAX;
 use wardmesh_inventory::oui_registry;
+use wardmesh_model::inventory::registry::Registered;
 
 use crate::http::body::Table;
 use crate::http::table::TableParameters;
-use crate::query::table::TableLayout;
+use crate::query::table::table_layout;
 use crate::routes::prelude::*;
 
 operations! {
     POST "/api/v1/registry/import" => import: RUN, Tenant, Page, Seconds, Never, Bearer;
-}
-
-/// Result of an OUI registry import.
-#[derive(Debug, Serialize, ToSchema)]
-struct Registered {
-    /// Number of OUI assignments in the file.
-    blocks: usize,
-    /// Number of new or changed assignments.
-    changed: usize,
-    #[serde(flatten)]
-    layout: TableLayout,
 }
 
 /// Import an IEEE OUI registry
@@ -45,6 +35,6 @@ async fn import(api: Api, asked: Asked, Table(text): Table) -> Reply {
         decided(receipt, "registry", "")?;
         last = index;
     }
-    let registered = Registered { blocks, changed: newer.len(), layout: layout.into() };
+    let registered = Registered { blocks, changed: newer.len(), layout: table_layout(layout) };
     Ok(applied_at(last, Json(registered).into_response()))
 }

@@ -4,24 +4,12 @@ use std::collections::BTreeMap;
 
 use wardmesh_domain::state::detection::findings::Status;
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_model::inventory::totals::Totals;
 
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/totals" => totals: SEE, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// Totals over the caller's sites.
-#[derive(Debug, Default, Serialize, ToSchema)]
-struct Totals {
-    /// Number of devices. A merged device counts once; external hosts do not count.
-    devices: u64,
-    /// Number of devices of each class, or `unknown`.
-    by_class: BTreeMap<String, u64>,
-    /// Number of findings with the status `open`.
-    findings_open: u64,
-    /// Number of open findings of each severity.
-    by_severity: BTreeMap<String, u64>,
 }
 
 /// Count devices and open findings

@@ -4,6 +4,7 @@ use axum::http::HeaderMap;
 use sha2::{Digest, Sha256};
 use wardmesh_domain::state::detection::views::Listing;
 use wardmesh_domain::state::resources::segmentation::{DeviceGroup, GroupChange, GroupSettings};
+use wardmesh_model::segmentation::groups::{GroupView, NewGroup, RenewGroup};
 
 use crate::access::draw;
 use crate::query::access::origins::group_token_id;
@@ -25,47 +26,6 @@ operations! {
     DELETE "/api/v1/groups/{name}" => remove: ALLOW, Sites, Page, Seconds, Never, Bearer;
     POST "/api/v1/groups/{name}/renew" => renew: ALLOW, Sites, Page, Seconds, Never, Bearer;
     + feed
-}
-
-/// A device group.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = DeviceGroup)]
-struct GroupView {
-    /// Group name.
-    name: String,
-    /// Site ID; null for all sites.
-    site: Option<String>,
-    /// The policy or patch whose approved devices are the members.
-    policy: Option<String>,
-    /// The query string of the device filter that selects the members.
-    filter: Option<String>,
-    /// How the members are chosen.
-    notice: &'static str,
-    /// A filter's listed devices at its latest evaluation.
-    devices: Option<usize>,
-    /// A filter's devices that have not matched for a day yet.
-    joining: Option<usize>,
-    /// A filter's medical devices that no longer match and are still listed.
-    leaving: Option<usize>,
-    /// Why the feed answers an error, if its policy has no approval at the site.
-    problem: Option<String>,
-    /// Path of the feed.
-    feed: String,
-    /// Its whole address. It starts with `http.public_url`, or else with the address at which the node was asked.
-    feed_url: String,
-    /// Expiry time of the token.
-    until: String,
-    /// Time of the latest fetch with the group's token, accurate to ten minutes.
-    fetched_at: Option<String>,
-    /// Address of that client.
-    fetched_by: Option<String>,
-    /// User who created the group.
-    by: String,
-    /// Creation time.
-    at: String,
-    /// A new token, shown once and not stored. Send it as the password of HTTP Basic, or as a bearer token.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    token: Option<String>,
 }
 
 const fn notice(settings: &GroupSettings) -> &'static str {
@@ -108,36 +68,31 @@ async fn check_keywords(api: &Api, asked: &Asked, query: &str) -> Result<(), Pro
     Ok(api.check_keywords(asked, &terms, "/filter").await?)
 }
 
-impl GroupView {
-    fn of(group: &DeviceGroup, view: &View<'_>, origin: &str) -> Self {
-        let now = view.at();
-        let feed = format!("/api/v1/groups/{}/feed", group.settings.name);
-        let (settings, members) = (&group.settings, || group.members.values());
-        let of_filter = |count: usize| settings.policy.is_none().then_some(count);
-        Self {
-            name: settings.name.clone(),
-            site: settings.site.as_ref().map(ToString::to_string),
-            policy: settings.policy.clone(),
-            filter: settings
-                .policy
-                .is_none()
-                .then(|| from_stored(Listing::Devices, &settings.filter)),
-            notice: notice(settings),
-            devices: of_filter(members().filter(|one| one.is_listed(now)).count()),
-            joining: of_filter(members().filter(|one| !one.has_joined).count()),
-            leaving: of_filter(
-                members().filter(|one| one.is_listed(now) && one.leaves_at.is_some()).count(),
-            ),
-            problem: problem(settings, view),
-            feed_url: format!("{origin}{feed}"),
-            feed,
-            until: time(settings.until),
-            fetched_at: group.fetched.as_ref().map(|(at, _)| time(*at)),
-            fetched_by: group.fetched.as_ref().map(|(_, address)| address.clone()),
-            by: group.by.clone(),
-            at: time(group.at),
-            token: None,
-        }
+fn group_view(group: &DeviceGroup, view: &View<'_>, origin: &str) -> GroupView {
+    let now = view.at();
+    let feed = format!("/api/v1/groups/{}/feed", group.settings.name);
+    let (settings, members) = (&group.settings, || group.members.values());
+    let of_filter = |count: usize| settings.policy.is_none().then_some(count);
+    GroupView {
+        name: settings.name.clone(),
+        site: settings.site.as_ref().map(ToString::to_string),
+        policy: settings.policy.clone(),
+        filter: settings.policy.is_none().then(|| from_stored(Listing::Devices, &settings.filter)),
+        notice: notice(settings),
+        devices: of_filter(members().filter(|one| one.is_listed(now)).count()),
+        joining: of_filter(members().filter(|one| !one.has_joined).count()),
+        leaving: of_filter(
+            members().filter(|one| one.is_listed(now) && one.leaves_at.is_some()).count(),
+        ),
+        problem: problem(settings, view),
+        feed_url: format!("{origin}{feed}"),
+        feed,
+        until: time(settings.until),
+        fetched_at: group.fetched.as_ref().map(|(at, _)| time(*at)),
+        fetched_by: group.fetched.as_ref().map(|(_, address)| address.clone()),
+        by: group.by.clone(),
+        at: time(group.at),
+        token: None,
     }
 }
 
@@ -158,28 +113,8 @@ async fn list(api: Api, headers: HeaderMap, request: ListRequest) -> Reply {
         &view,
         view.device_groups(),
         |one| one.settings.name.as_bytes().to_vec(),
-        |one| GroupView::of(one, &view, &origin),
+        |one| group_view(one, &view, &origin),
     )
-}
-
-/// A new device group. Either `policy` or `filter` is required.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewGroup {
-    /// Up to 63 letters, digits, `-` and `_`.
-    name: String,
-    /// Site ID. A policy needs one; a filter covers all sites by default.
-    site: Option<String>,
-    /// Name of a policy or patch that is approved at the site.
-    policy: Option<String>,
-    /// Terms of the filter language, or filters of `GET /devices` as a query string.
-    #[schema(example = "class:infusion-pump risk:high")]
-    filter: Option<String>,
-    /// Token lifetime; by default 365 days.
-    ttl: Option<String>,
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
 }
 
 fn new_token() -> Result<(String, [u8; 32]), Problem> {
@@ -218,7 +153,7 @@ fn answer(
     let group = find(api, asked, name)?;
     Ok(Json(GroupView {
         token,
-        ..GroupView::of(&group, &api.view(asked), &api.console_origin(headers))
+        ..group_view(&group, &api.view(asked), &api.console_origin(headers))
     }))
 }
 
@@ -275,18 +210,6 @@ async fn create(api: Api, headers: HeaderMap, asked: Asked, Body(new): Body<NewG
         (StatusCode::CREATED, answer(&api, &asked, &headers, &new.name, Some(token))?)
             .into_response(),
     ))
-}
-
-/// A group's new token lifetime.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
-struct RenewGroup {
-    /// Lifetime from now; by default 365 days.
-    ttl: Option<String>,
-    /// Also replace the token. The old one stays valid for at most seven days.
-    rotate: bool,
-    /// Reason for the audit log.
-    reason: String,
 }
 
 /// Extend or replace a group's token

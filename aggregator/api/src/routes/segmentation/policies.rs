@@ -1,10 +1,10 @@
 //! `/policies` and `/patches`: segmentation policies, virtual patches and blocks.
 
 use wardmesh_domain::state::resources::segmentation::{Draft, Step};
-
-use self::view::PolicyView;
+use wardmesh_model::segmentation::policies::PolicyView;
 
 use crate::routes::prelude::*;
+use crate::routes::segmentation::policies::view::{summary_policy, whole_policy};
 
 mod answers;
 mod blocked;
@@ -33,7 +33,7 @@ operations! {
 /// Answers a write with the policy as it is now.
 fn changed(api: &Api, asked: &Asked, name: &str, index: u64) -> Reply {
     let policy = api.policy(asked, name, None)?;
-    Ok(applied_at(index, Json(PolicyView::whole(&api.view(asked), &policy)).into_response()))
+    Ok(applied_at(index, Json(whole_policy(&api.view(asked), &policy)).into_response()))
 }
 
 /// Stores the next revision, if the latest one is still `expected`.
@@ -72,7 +72,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         &state,
         policies.into_iter(),
         |one| one.name.as_bytes().to_vec(),
-        |one| PolicyView::summary(&state, one),
+        |one| summary_policy(&state, one),
     )
 }
 
@@ -87,7 +87,7 @@ async fn get(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let policy = api.policy(&asked, &name, parameters.read("revision")?)?;
     let state = api.view(&asked);
-    Ok(fresh.one(state.applied(), PolicyView::whole(&state, &policy)))
+    Ok(fresh.one(state.applied(), whole_policy(&state, &policy)))
 }
 
 /// Delete a segmentation policy

@@ -11,6 +11,7 @@ use futures::stream;
 use tokio::sync::OwnedSemaphorePermit;
 use wardmesh_domain::documents::{BackupSchedule, LatestBackup};
 use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_model::system::backup::BackupReport;
 use wardmesh_store::audit::AuditBundle;
 use wardmesh_store::rollups::Bundle;
 
@@ -137,19 +138,6 @@ async fn save_archive(api: Api, asked: Asked) -> Reply {
     api.record_export(&asked.principal, about, String::new());
     let file = Arc::new(move |buffer: &mut [u8], offset| file.read_at(buffer, offset));
     Ok(download(Backup { index, length: found.bytes, file }, permit, || ()))
-}
-
-/// The outcome of a scheduled backup.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct BackupReport {
-    /// The time within which the next backup must be reported.
-    #[schema(example = "26h")]
-    max_age: String,
-    /// Whether the files are encrypted.
-    encrypted: bool,
-    /// The cause, if the backup failed. At most 1,000 bytes.
-    error: Option<String>,
 }
 
 /// Report the outcome of a scheduled backup

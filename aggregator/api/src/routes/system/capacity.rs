@@ -1,31 +1,12 @@
 //! `GET /capacity`: the fill of the cluster's bounded tables.
 
 use wardmesh_domain::state::detection::usage::Usage;
+use wardmesh_model::system::capacity::{Capacity, TableUsage};
 
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/capacity" => capacity: SEE, Cluster, Page, Seconds, Never, Bearer;
-}
-
-/// The fill of the cluster's bounded tables.
-#[derive(Debug, Serialize, ToSchema)]
-struct Capacity {
-    /// One entry for each table.
-    tables: Vec<TableUsage>,
-}
-
-/// The fill of one table.
-#[derive(Debug, Serialize, ToSchema)]
-struct TableUsage {
-    /// The table's contents, such as `findings`.
-    name: &'static str,
-    /// Entries that count towards the limit.
-    used: usize,
-    /// The limit.
-    limit: usize,
-    /// Whether at least 90% is used.
-    low: bool,
 }
 
 /// Get the fill of each bounded table

@@ -7,6 +7,7 @@ use std::time::Duration;
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 use wardmesh_common::atomic_file::{self, PRIVATE};
+use wardmesh_model::system::captures::{CaptureImport, CaptureSupport};
 
 use crate::http::body::Upload;
 use crate::routes::prelude::*;
@@ -17,22 +18,6 @@ const POLLS_MAX: usize = 200;
 operations! {
     GET "/api/v1/captures" => support: RUN, Cluster, Page, Seconds, Never, Bearer;
     POST "/api/v1/captures" => import: RUN, Cluster, Page, Seconds, Never, Bearer;
-}
-
-/// Whether this node takes captures.
-#[derive(Serialize, ToSchema)]
-struct CaptureSupport {
-    /// True for `wardmesh serve` while it captures on no interface.
-    accepted: bool,
-    /// The site of the built-in sensor, at which a capture's devices appear.
-    site: Option<String>,
-}
-
-/// The result of an upload.
-#[derive(Serialize, ToSchema)]
-struct CaptureImport {
-    /// `imported`, `running` if the sensor needs over 20 seconds, or `known` if the same file was imported before.
-    status: &'static str,
 }
 
 /// Ask whether this node takes captures

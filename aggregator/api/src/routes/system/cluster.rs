@@ -6,9 +6,14 @@ use wardmesh_common::id::NodeId;
 use wardmesh_domain::documents::LatestBackup;
 use wardmesh_domain::state::detection::retired_nodes::RetiredNode;
 use wardmesh_domain::state::storage::digest::{DIGESTS_MAX, Digest};
+use wardmesh_model::envelope::Page;
+use wardmesh_model::system::cluster::{
+    BackupView, ClusterFounded, ClusterView, DigestView, MemberStatusView, MemberView, NewCluster,
+    RetiredView,
+};
 
 use crate::backend::{ClusterStatus, InitError, InitRequest, Member, MemberStatus};
-use crate::http::page::{LIMIT_MAX, Page};
+use crate::http::page::LIMIT_MAX;
 use crate::query::consistency::RETRY;
 use crate::query::format::{hex, millis};
 use crate::routes::prelude::*;
@@ -19,115 +24,26 @@ operations! {
     GET "/api/v1/cluster/members" => members: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
-/// Cluster status as seen by one node.
-#[derive(Debug, Serialize, ToSchema)]
-struct ClusterView {
-    /// Cluster UUID; null before initialisation. Omitted with `digest_at`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    cluster: Option<Option<String>>,
-    /// ID of the node serving the request.
-    node_id: NodeId,
-    /// ID of the current leader, if known.
-    leader: Option<NodeId>,
-    /// The Raft term.
-    term: u64,
-    /// Latest log index known to be committed. Omitted with `digest_at`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    committed: Option<u64>,
-    /// Latest log index applied on this node.
-    applied: u64,
-    /// Cluster members. Omitted with `digest_at`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    members: Option<Vec<MemberView>>,
-    /// Removed nodes, whose IDs cannot be reused. Omitted with `digest_at`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    retired: Option<Vec<RetiredView>>,
-    /// Digest of the replicated state.
-    digest: DigestView,
-    /// The latest complete download of a snapshot; null if none is recorded, as below apply version 4.
-    /// Omitted with `digest_at`, and for callers with a site scope or of another tenant.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    latest_backup: Option<Option<BackupView>>,
+pub(crate) fn backup_view(LatestBackup { at, bytes, index }: LatestBackup) -> BackupView {
+    BackupView { at: time(at), bytes, index }
 }
 
-/// A downloaded snapshot.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = LatestBackup)]
-struct BackupView {
-    /// End of the download.
-    at: String,
-    /// Size of the snapshot, without rollups and archive.
-    bytes: u64,
-    /// Last log index in the snapshot.
-    index: u64,
+pub(crate) fn retired_view(node: &RetiredNode) -> RetiredView {
+    RetiredView { id: node.id, at: time(node.at) }
 }
 
-impl From<LatestBackup> for BackupView {
-    fn from(LatestBackup { at, bytes, index }: LatestBackup) -> Self {
-        Self { at: time(at), bytes, index }
-    }
+pub(crate) fn digest_view(digest: Digest) -> DigestView {
+    DigestView { index: digest.index, value: hex(digest.value) }
 }
 
-/// A node removed from the cluster.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = RetiredNode)]
-struct RetiredView {
-    /// Node ID.
-    id: NodeId,
-    /// Removal time.
-    at: String,
-}
-
-impl From<&RetiredNode> for RetiredView {
-    fn from(node: &RetiredNode) -> Self {
-        Self { id: node.id, at: time(node.at) }
-    }
-}
-
-/// Digest of the replicated state at a log index, equal on all nodes.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Digest)]
-struct DigestView {
-    /// The log index.
-    index: u64,
-    /// The sum of the keyed hashes of all entities: 16 hexadecimal digits.
-    value: String,
-}
-
-impl From<Digest> for DigestView {
-    fn from(digest: Digest) -> Self {
-        Self { index: digest.index, value: hex(digest.value) }
-    }
-}
-
-/// A cluster member.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Member)]
-pub(super) struct MemberView {
-    /// Node ID, never reused after removal.
-    id: NodeId,
-    /// Display name.
-    name: String,
-    /// Raft address, used by other nodes.
-    raft_address: String,
-    /// Ingest address, used by sensors.
-    ingest_address: String,
-    /// HTTP API address.
-    http_address: String,
-    /// Whether the node is a voter.
-    voter: bool,
-}
-
-impl From<Member> for MemberView {
-    fn from(member: Member) -> Self {
-        Self {
-            id: member.id,
-            name: member.name,
-            raft_address: member.raft_address,
-            ingest_address: member.ingest_address,
-            http_address: member.http_address,
-            voter: member.voter,
-        }
+pub(crate) fn member_view(member: Member) -> MemberView {
+    MemberView {
+        id: member.id,
+        name: member.name,
+        raft_address: member.raft_address,
+        ingest_address: member.ingest_address,
+        http_address: member.http_address,
+        voter: member.voter,
     }
 }
 
@@ -147,7 +63,7 @@ async fn cluster(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Local).await?;
     let ClusterStatus { node_id, leader, term, committed, members, .. } = api.backend.status();
     let state = api.view(&asked);
-    let digest = digest(&state, wanted)?.into();
+    let digest = digest_view(digest(&state, wanted)?);
     let applied = state.applied();
     let whole = wanted.is_none();
     // The status must answer during an upgrade, when a newer node may have written the document.
@@ -161,10 +77,10 @@ async fn cluster(api: Api, asked: Asked) -> Reply {
         // Read before the state, which may have gone on since.
         committed: whole.then(|| committed.max(applied)),
         applied,
-        members: whole.then(|| members.into_iter().map(MemberView::from).collect()),
-        retired: whole.then(|| state.retired_nodes().map(RetiredView::from).collect()),
+        members: whole.then(|| members.into_iter().map(member_view).collect()),
+        retired: whole.then(|| state.retired_nodes().map(retired_view).collect()),
         digest,
-        latest_backup: backup.map(|stored| stored.map(|one| one.value.into())),
+        latest_backup: backup.map(|stored| stored.map(|one| backup_view(one.value))),
     };
     Ok(fresh.one(applied, view))
 }
@@ -188,41 +104,20 @@ fn digest(state: &View<'_>, wanted: Option<&str>) -> Result<Digest, Problem> {
     })
 }
 
-/// A cluster member and its replication progress.
-#[derive(Debug, Serialize, ToSchema)]
-struct MemberStatusView {
-    #[serde(flatten)]
-    member: MemberView,
-    /// Raft role: `leader`, `follower` or `learner`.
-    role: &'static str,
-    /// Latest log index known to be on the member; null if unknown.
-    matched: Option<u64>,
-    /// Number of entries behind the leader's commit index.
-    lag: Option<u64>,
-    /// Milliseconds since the last contact; null if the member is unreachable.
-    last_contact_ms: Option<u64>,
-    /// Software version.
-    version: Option<String>,
-    /// Clock offset from the node serving the request, in milliseconds; positive if ahead.
-    clock_offset_ms: Option<i64>,
-}
-
-impl MemberStatusView {
-    fn of(status: MemberStatus, committed: u64) -> Self {
-        let role = match (status.leads, status.member.voter) {
-            (true, _) => "leader",
-            (false, true) => "follower",
-            (false, false) => "learner",
-        };
-        Self {
-            member: status.member.into(),
-            role,
-            matched: status.matched,
-            lag: status.matched.map(|matched| committed.saturating_sub(matched)),
-            last_contact_ms: status.last_contact.map(millis),
-            version: status.version,
-            clock_offset_ms: status.clock_offset,
-        }
+fn member_status_view(status: MemberStatus, committed: u64) -> MemberStatusView {
+    let role = match (status.leads, status.member.voter) {
+        (true, _) => "leader",
+        (false, true) => "follower",
+        (false, false) => "learner",
+    };
+    MemberStatusView {
+        member: member_view(status.member),
+        role,
+        matched: status.matched,
+        lag: status.matched.map(|matched| committed.saturating_sub(matched)),
+        last_contact_ms: status.last_contact.map(millis),
+        version: status.version,
+        clock_offset_ms: status.clock_offset,
     }
 }
 
@@ -234,30 +129,10 @@ async fn members(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Local).await?;
     let committed = api.backend.status().committed;
     let members = api.backend.members().await;
-    let views = members.into_iter().map(|member| MemberStatusView::of(member, committed)).collect();
+    let views = members.into_iter().map(|member| member_status_view(member, committed)).collect();
     let state = api.view(&asked);
     let page = Page { next: None, limit: LIMIT_MAX };
     Ok(fresh.list(&asked, views, page, fresh.meta(&state)))
-}
-
-/// Cluster initialisation settings.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields, default)]
-struct NewCluster {
-    /// Number of nodes that must be reachable before initialisation.
-    #[schema(example = 3)]
-    expect: Option<u32>,
-    /// Raft addresses (`host:port`) of all nodes, including this one; empty for this node alone.
-    seeds: Vec<String>,
-}
-
-/// A newly initialised cluster.
-#[derive(Serialize, ToSchema)]
-struct ClusterFounded {
-    /// Cluster UUID.
-    cluster: String,
-    /// Admin token, shown once and not stored; null if `http.admin_token` is configured.
-    admin_token: Option<String>,
 }
 
 /// What to do where a cluster is there and nobody has its admin token.

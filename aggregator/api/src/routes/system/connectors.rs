@@ -10,9 +10,10 @@ use wardmesh_connectors::tickets::Options;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::alerts::Alerts;
 use wardmesh_domain::state::resources::connectors::{Connector, Settings, Source};
+use wardmesh_model::system::connectors::{ConnectorView, NewConnector, SyncResult};
 
 use super::sinks::{choice, secret_change, store_secret};
-use crate::query::system::connectors::{self, SyncResult};
+use crate::query::system::connectors;
 use crate::routes::prelude::*;
 
 operations! {
@@ -23,132 +24,34 @@ operations! {
     POST "/api/v1/connectors/{name}/sync" => request: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
-/// A source to sync with.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewConnector {
-    /// Unique name. Its equipment list is named `connector-NAME`.
-    name: String,
-    /// `netbox`, `list` for CSV or xlsx at a URL, `taxii`, `servicenow`, `jira` (Cloud), `jira-data-center` or `redmine`.
-    #[serde(rename = "type")]
-    kind: String,
-    /// The source, without credentials. Either this or `url_file` is required.
-    url: Option<String>,
-    /// File in the nodes' secrets directory that holds the URL.
-    url_file: Option<String>,
-    /// File in the nodes' secrets directory that holds the token or password.
-    secret_file: Option<String>,
-    /// Under `serve`, the new content of `secret_file`, which is `connector-NAME` by default. It goes into no log.
-    secret: Option<String>,
-    /// User for HTTP basic authentication.
-    username: Option<String>,
-    /// PEM certificates to trust in addition to the system's.
-    ca: Option<String>,
-    /// Time between syncs, from `1m` to `31d`. Defaults to `1h`, and to `5m` for a ticket system.
-    every: Option<String>,
-    /// Site of a list, or of NetBox's objects that match no site. A ticket system or a feed is limited to it.
-    site: Option<String>,
-    /// Site IDs by NetBox's slug, for sites that it names differently.
-    #[serde(default)]
-    site_map: BTreeMap<String, String>,
-    /// Column mapping of a list, each as `FIELD=HEADING`.
-    #[serde(default)]
-    columns: Vec<String>,
-    /// Worksheet of a list.
-    sheet: Option<String>,
-    /// Write the `wardmesh_` custom fields of NetBox's devices.
-    #[serde(default)]
-    write_back: bool,
-    /// Create the medical devices that NetBox lacks, with status `staged`.
-    #[serde(default)]
-    stage: bool,
-    /// Key of a Jira project, or identifier of a Redmine project.
-    project: Option<String>,
-    /// Jira's issue type, by default `Task`, or the number of a Redmine tracker.
-    issue_type: Option<String>,
-    /// A filter of `/lists/work-units`. Each item with such an open unit gets a ticket.
-    work: Option<String>,
-    /// A filter of `/lists/findings`, such as `severity:>=high`. Each such pending finding gets a ticket.
-    findings: Option<String>,
-    /// Further fields of each ticket. A value that starts with `{` or `[` is JSON. A name such as `high:urgency` is for one severity.
-    #[serde(default)]
-    fields: BTreeMap<String, String>,
-    /// Replace a connector of the same name.
-    #[serde(default)]
-    replace: bool,
-}
-
-/// A connector and its latest sync.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Connector)]
-struct ConnectorView {
-    /// Unique name.
-    name: String,
-    /// Its type, as it was added.
-    #[serde(rename = "type")]
-    kind: &'static str,
-    /// The source without its query, or `file:NAME`.
-    url: String,
-    /// Seconds between syncs.
-    every_seconds: u32,
-    /// Default site.
-    site: Option<String>,
-    /// Column mapping.
-    columns: Vec<String>,
-    /// Whether it writes NetBox's custom fields.
-    write_back: bool,
-    /// Whether it stages devices in NetBox.
-    stage: bool,
-    /// Project of its tickets.
-    project: Option<String>,
-    /// Filter of the work that gets a ticket.
-    work: Option<String>,
-    /// Filter of the findings that get a ticket.
-    findings: Option<String>,
-    /// `new`, `running` from a request until its end, `ok` or `failing`.
-    status: &'static str,
-    /// End of the latest sync that read the whole source.
-    synced_at: Option<String>,
-    /// Time of the next sync.
-    due_at: String,
-    /// Start of the current outage.
-    failing_since: Option<String>,
-    /// Latest error of the current outage.
-    error: Option<String>,
-    /// What the sync at `synced_at` changed.
-    result: Option<SyncResult>,
-}
-
-impl ConnectorView {
-    fn of(api: &Api, connector: &Connector) -> Self {
-        let settings = connector.settings.clone();
-        let (failing_since, error) =
-            connector.failure.clone().map(|(since, cause)| (time(since), cause)).unzip();
-        let Options { project, work, findings, .. } = Options::of(&settings);
-        Self {
-            project,
-            work,
-            findings,
-            url: inventories::destination(&settings),
-            name: settings.name,
-            kind: settings.source.as_str(),
-            every_seconds: settings.interval_seconds,
-            site: settings.site.map(|site| site.to_string()),
-            columns: if settings.source.is_inventory() { settings.columns } else { Vec::new() },
-            write_back: settings.writes_back,
-            stage: settings.stages,
-            status: match (connector.is_requested, &error, connector.synced_at) {
-                (true, ..) => "running",
-                (_, Some(_), _) => "failing",
-                (.., None) => "new",
-                _ => "ok",
-            },
-            synced_at: time_of(connector.synced_at),
-            due_at: time(client::due_at(&api.backend.delivery(), connector)),
-            failing_since,
-            error,
-            result: serde_json::from_str(&connector.result).ok(),
-        }
+fn connector_view(api: &Api, connector: &Connector) -> ConnectorView {
+    let settings = connector.settings.clone();
+    let (failing_since, error) =
+        connector.failure.clone().map(|(since, cause)| (time(since), cause)).unzip();
+    let Options { project, work, findings, .. } = Options::of(&settings);
+    ConnectorView {
+        project,
+        work,
+        findings,
+        url: inventories::destination(&settings),
+        name: settings.name,
+        kind: settings.source.as_str(),
+        every_seconds: settings.interval_seconds,
+        site: settings.site.map(|site| site.to_string()),
+        columns: if settings.source.is_inventory() { settings.columns } else { Vec::new() },
+        write_back: settings.writes_back,
+        stage: settings.stages,
+        status: match (connector.is_requested, &error, connector.synced_at) {
+            (true, ..) => "running",
+            (_, Some(_), _) => "failing",
+            (.., None) => "new",
+            _ => "ok",
+        },
+        synced_at: time_of(connector.synced_at),
+        due_at: time(client::due_at(&api.backend.delivery(), connector)),
+        failing_since,
+        error,
+        result: serde_json::from_str(&connector.result).ok(),
     }
 }
 
@@ -225,7 +128,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         &view,
         view.rows::<Connector>(),
         |one| one.settings.name.clone().into_bytes(),
-        |one| ConnectorView::of(&api, one),
+        |one| connector_view(&api, one),
     )
 }
 
@@ -282,7 +185,7 @@ async fn add(api: Api, asked: Asked, Body(mut new): Body<NewConnector>) -> Reply
     store_secret(&api, &asked, change, undo).await?;
     Ok(applied_at(
         index,
-        (StatusCode::CREATED, Json(ConnectorView::of(&api, &find(&api, &asked, &name)?)))
+        (StatusCode::CREATED, Json(connector_view(&api, &find(&api, &asked, &name)?)))
             .into_response(),
     ))
 }

@@ -1,8 +1,10 @@
 //! `/sites/{id}/contacts`: the desks that response cards name.
 
 use wardmesh_domain::state::resources::contacts::{Contact, Team};
+use wardmesh_model::choices::Teams;
+use wardmesh_model::system::contacts::{SiteContact, SiteContacts};
 
-use crate::http::choices::{Teams, not_among};
+use crate::http::choices::not_among;
 use crate::routes::prelude::*;
 
 /// Contacts of one site: as many as fit on a printed card.
@@ -16,71 +18,40 @@ operations! {
     PUT "/api/v1/sites/{id}/contacts" => set: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// A desk or person to call. At least one of `phone` and `email` is required.
-#[derive(Debug, Deserialize, Serialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct SiteContact {
-    /// Staff group.
-    #[schema(inline, value_type = Teams)]
-    role: String,
-    /// Name of the desk or person.
-    name: String,
-    /// Phone, extension or pager number.
-    phone: Option<String>,
-    /// E-mail address.
-    email: Option<String>,
+fn site_contact(contact: &Contact) -> SiteContact {
+    let Contact { team, name, phone, email } = contact.clone();
+    SiteContact { role: team.to_string(), name, phone, email }
 }
 
-/// All contacts of a site.
-#[derive(Debug, Deserialize, Serialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct SiteContacts {
-    /// Site ID. Optional in a request, where it must match the path.
-    site: Option<String>,
-    /// At most 25 contacts, in calling order.
-    contacts: Vec<SiteContact>,
+pub(crate) fn contacts_at(view: &View<'_>, id: &str) -> Result<Vec<SiteContact>, Problem> {
+    let site = view.sites().find(|site| site.id.as_str() == id);
+    let site = site.ok_or_else(|| Problem::no_such("site", id))?;
+    Ok(view.contacts(site).iter().map(site_contact).collect())
 }
 
-impl SiteContact {
-    fn of(contact: &Contact) -> Self {
-        let Contact { team, name, phone, email } = contact.clone();
-        Self { role: team.to_string(), name, phone, email }
-    }
-
-    pub(crate) fn at_site(view: &View<'_>, id: &str) -> Result<Vec<Self>, Problem> {
-        let site = view.sites().find(|site| site.id.as_str() == id);
-        let site = site.ok_or_else(|| Problem::no_such("site", id))?;
-        Ok(view.contacts(site).iter().map(Self::of).collect())
-    }
-
-    fn validate(&self, position: usize) -> Result<Contact, Problem> {
-        let invalid = |member: &str, why: &str| {
-            Problem::field(&format!("/contacts/{position}/{member}"), why)
-        };
-        let text = |member: &str, text: Option<&str>| match text.unwrap_or_default().trim() {
-            "" => Ok(None),
-            text if text.chars().count() > TEXT_MAX || text.contains(char::is_control) => {
-                Err(invalid(
-                    member,
-                    &format!("'{member}' must be one line of at most {TEXT_MAX} characters"),
-                ))
-            }
-            text => Ok(Some(text.to_owned())),
-        };
-        let team = Team::ALL.iter().find(|team| team.as_str() == self.role);
-        let team = *team.ok_or_else(|| invalid("role", &not_among(&self.role, &Teams::words())))?;
-        let name = text("name", Some(&self.name))?
-            .ok_or_else(|| invalid("name", "a contact needs a name"))?;
-        match (text("phone", self.phone.as_deref())?, text("email", self.email.as_deref())?) {
-            (None, None) => Err(invalid(
-                "phone",
-                &format!("'{name}' needs a phone number or an e-mail address"),
-            )),
-            (_, Some(email)) if !is_email(&email) => {
-                Err(invalid("email", &format!("'{email}' is not an e-mail address")))
-            }
-            (phone, email) => Ok(Contact { team, name, phone, email }),
+fn validate_site_contact(contact: &SiteContact, position: usize) -> Result<Contact, Problem> {
+    let invalid =
+        |member: &str, why: &str| Problem::field(&format!("/contacts/{position}/{member}"), why);
+    let text = |member: &str, text: Option<&str>| match text.unwrap_or_default().trim() {
+        "" => Ok(None),
+        text if text.chars().count() > TEXT_MAX || text.contains(char::is_control) => Err(invalid(
+            member,
+            &format!("'{member}' must be one line of at most {TEXT_MAX} characters"),
+        )),
+        text => Ok(Some(text.to_owned())),
+    };
+    let team = Team::ALL.iter().find(|team| team.as_str() == contact.role);
+    let team = *team.ok_or_else(|| invalid("role", &not_among(&contact.role, &Teams::words())))?;
+    let name = text("name", Some(&contact.name))?
+        .ok_or_else(|| invalid("name", "a contact needs a name"))?;
+    match (text("phone", contact.phone.as_deref())?, text("email", contact.email.as_deref())?) {
+        (None, None) => {
+            Err(invalid("phone", &format!("'{name}' needs a phone number or an e-mail address")))
         }
+        (_, Some(email)) if !is_email(&email) => {
+            Err(invalid("email", &format!("'{email}' is not an e-mail address")))
+        }
+        (phone, email) => Ok(Contact { team, name, phone, email }),
     }
 }
 
@@ -96,7 +67,7 @@ fn is_email(text: &str) -> bool {
 async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let view = api.view(&asked);
-    let contacts = SiteContact::at_site(&view, &id)?;
+    let contacts = contacts_at(&view, &id)?;
     Ok(fresh.one(view.applied(), SiteContacts { site: Some(id), contacts }))
 }
 
@@ -121,9 +92,10 @@ async fn set(
             format!("a site has at most {CONTACTS_MAX} contacts"),
         ));
     }
-    let valid = new.contacts.iter().enumerate().map(|(position, one)| one.validate(position));
+    let valid =
+        new.contacts.iter().enumerate().map(|(position, one)| validate_site_contact(one, position));
     let valid = valid.collect::<Result<Vec<_>, _>>()?;
-    let contacts = valid.iter().map(SiteContact::of).collect();
+    let contacts = valid.iter().map(site_contact).collect();
     let (receipt, index) =
         api.decide(&asked, String::new(), Intent::SetContacts((site, valid))).await?;
     decided(receipt, "site", &id)?;

@@ -1,26 +1,12 @@
 //! `GET /faults`: the cluster's times, and the checks that do not pass.
 
+use wardmesh_model::system::faults::Faults;
+
 use crate::http::permits::{OVERSEE, Permit, Reach};
-use crate::query::system::faults::Fault;
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/faults" => show: SEE, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// The faults that the node serving the request knows of.
-#[derive(Debug, Serialize, ToSchema)]
-struct Faults {
-    /// The failed checks, and then the warnings.
-    faults: Vec<Fault>,
-    /// The node's wall clock; null if it cannot be compared with the calendar.
-    wall_clock: Option<String>,
-    /// The time by which the cluster dates records and expires credentials.
-    calendar: String,
-    /// The calendar without the steps and outages of the last day of running time.
-    steady_time: String,
-    /// The time that orders commands. It never goes back.
-    log_time: String,
 }
 
 /// Get the failed checks and the warnings

@@ -2,8 +2,11 @@
 
 use wardmesh_common::id::NodeId;
 use wardmesh_domain::state::command::newest_version;
+use wardmesh_model::system::members::{
+    MemberChangedView, NewMember, SnapshotBuilt, Successor, Transfer, Upgraded,
+};
 
-use super::cluster::MemberView;
+use super::cluster::member_view;
 use crate::backend::{
     ChangeFailure, ChangeFault, MemberChange, MemberChanged, MemberRole, ProposeError,
 };
@@ -22,32 +25,6 @@ operations! {
     POST "/api/v1/cluster/snapshot" => snapshot: RUN, Cluster, Page, Seconds, Never, Bearer;
     POST "/api/v1/cluster/transfer-leader" => transfer: RUN, Cluster, Page, Seconds, Never, Bearer;
     POST "/api/v1/cluster/upgrade" => upgrade: RUN, Cluster, Page, Seconds, Never, Bearer;
-}
-
-/// A member after a membership change.
-#[derive(Debug, Serialize, ToSchema)]
-struct MemberChangedView {
-    #[serde(flatten)]
-    member: MemberView,
-    /// New role: `voter`, `learner`, `removed` or `leader`.
-    role: &'static str,
-}
-
-/// A node to add to the cluster.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewMember {
-    /// Raft address (`host:port`). The member is recorded under its advertised address.
-    #[schema(example = "agg-4.example.org:4434")]
-    address: String,
-    /// Whether to promote the node to voter.
-    #[serde(default = "votes")]
-    #[schema(default = true)]
-    voter: bool,
-}
-
-const fn votes() -> bool {
-    true
 }
 
 /// Add a node to the cluster
@@ -90,15 +67,6 @@ async fn promote(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     changed((&api, &asked), change, (MemberRole::Voter, StatusCode::OK)).await
 }
 
-/// The replacement node.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct Successor {
-    /// Raft address (`host:port`).
-    #[schema(example = "agg-4.example.org:4434")]
-    address: String,
-}
-
 /// Replace a cluster member with an empty node
 ///
 /// Swaps the two in one step once the new node has caught up. The old ID cannot be reused.
@@ -118,14 +86,6 @@ async fn replace(
     changed((&api, &asked), change, (MemberRole::Voter, StatusCode::OK)).await
 }
 
-/// The target of a leadership transfer.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields, default)]
-struct Transfer {
-    /// ID of the new leader. Defaults to the most up-to-date voter.
-    to: Option<NodeId>,
-}
-
 /// Transfer leadership and wait for the new leader
 #[describe(tag = "cluster", operation_id = "transfer",
     request_body = Transfer,
@@ -133,15 +93,6 @@ struct Transfer {
 async fn transfer(api: Api, asked: Asked, Body(Transfer { to }): Body<Transfer>) -> Reply {
     let change = MemberChange::Transfer(to);
     changed((&api, &asked), change, (MemberRole::Leader, StatusCode::OK)).await
-}
-
-/// A completed snapshot.
-#[derive(Debug, Serialize, ToSchema)]
-struct SnapshotBuilt {
-    /// ID of the node serving the request.
-    node_id: NodeId,
-    /// Last log index included in the snapshot.
-    index: u64,
 }
 
 /// Create a snapshot and compact the log
@@ -166,15 +117,6 @@ pub(super) async fn built<T>(
     };
     let built = tokio::time::timeout(SNAPSHOT_PATIENCE, building).await.map_err(late)?;
     Ok(built.map_err(|error| api.failed(&error))?)
-}
-
-/// Result of a cluster upgrade.
-#[derive(Debug, Serialize, ToSchema)]
-struct Upgraded {
-    /// Apply version now in effect.
-    apply_version: u16,
-    /// Previous apply version.
-    was: u16,
 }
 
 /// Activate this release's features in the cluster
@@ -221,7 +163,7 @@ async fn changed(
         changed.map_err(|failure| failed((api, asked), &failure))?;
     let done = role == wanted || wanted == MemberRole::Learner;
     let status = if done { status } else { StatusCode::ACCEPTED };
-    let body = Json(MemberChangedView { member: member.into(), role: role.as_str() });
+    let body = Json(MemberChangedView { member: member_view(member), role: role.as_str() });
     Ok(applied_at(index, (status, body).into_response()))
 }
 

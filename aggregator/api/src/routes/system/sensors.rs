@@ -3,14 +3,17 @@
 use wardmesh_common::id::SensorId;
 use wardmesh_domain::state::command::{Action, Enrol};
 use wardmesh_domain::state::sensing::sensors::Sensor;
+use wardmesh_model::envelope::Page;
+use wardmesh_model::system::sensors::{
+    NewSensor, SensorEnrolled, SensorRevoked, SensorView, WatermarkView,
+};
 
 use crate::http::choices::SensorStates;
-use crate::http::page::{LIMIT_MAX, Page, take};
+use crate::http::page::{LIMIT_MAX, take};
 use crate::routes::prelude::*;
+use crate::routes::system::sensors::view::{sensor_view, watermark_view};
 
 mod view;
-
-use view::{SensorView, WatermarkView};
 
 operations! {
     GET "/api/v1/sensors" => list: SEE, Sites, Page, Seconds, List, Bearer;
@@ -49,7 +52,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
             (sites.is_empty() || sites.contains(&sensor.site))
                 && (states.is_empty() || states.contains(&now.state_of(sensor)))
         },
-        |sensor| SensorView::of(&state, sensor, now),
+        |sensor| sensor_view(&state, sensor, now),
     );
     let page = paging.page(taken.last, None, None);
     Ok(fresh.list(&asked, taken.items, page, fresh.meta(&state)))
@@ -62,7 +65,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let state = api.view(&asked);
-    let view = SensorView::of(&state, find(&state, &id)?, fresh.now(&state));
+    let view = sensor_view(&state, find(&state, &id)?, fresh.now(&state));
     Ok(fresh.one(state.applied(), view))
 }
 
@@ -77,7 +80,7 @@ async fn watermark(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let state = api.view(&asked);
     let marks = find(&state, &id)?.epochs.watermarks();
-    let views = marks.iter().map(WatermarkView::of).collect();
+    let views = marks.iter().map(watermark_view).collect();
     let page = Page { next: None, limit: LIMIT_MAX };
     Ok(fresh.list(&asked, views, page, fresh.meta(&state)))
 }
@@ -85,32 +88,6 @@ async fn watermark(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 fn find<'a>(state: &'a View<'_>, id: &str) -> Result<&'a Sensor, Problem> {
     let read = id.parse::<SensorId>().map_err(|cause| Problem::parameter("id", cause))?;
     state.sensor(read).ok_or_else(|| Problem::no_such("sensor", read))
-}
-
-/// A sensor to enrol.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewSensor {
-    /// Sensor UUID from its certificate.
-    #[schema(example = "6f2c0e9a-0f5b-4d31-9f0e-5b1d2c3a4e5f")]
-    sensor: String,
-    /// ID of an existing site.
-    #[schema(example = "st-jude")]
-    site: String,
-    /// Display name.
-    #[schema(example = "core switch, room 2.17")]
-    name: String,
-}
-
-/// An enrolled sensor.
-#[derive(Debug, Serialize, ToSchema)]
-struct SensorEnrolled {
-    /// Sensor UUID.
-    id: String,
-    /// Site ID.
-    site: String,
-    /// Display name.
-    name: String,
 }
 
 /// Enrol a sensor at a site
@@ -125,15 +102,6 @@ async fn enrol(api: Api, asked: Asked, Body(new): Body<NewSensor>) -> Reply {
     let (id, site) = (sensor.to_string(), enrol.site.to_string());
     let body = axum::Json(SensorEnrolled { id, site, name: enrol.name });
     Ok(applied_at(index, (StatusCode::CREATED, body).into_response()))
-}
-
-/// A revoked sensor.
-#[derive(Debug, Serialize, ToSchema)]
-struct SensorRevoked {
-    /// Sensor UUID.
-    id: String,
-    /// Always `revoked`.
-    state: &'static str,
 }
 
 /// Revoke a sensor permanently

@@ -2,8 +2,8 @@
 
 use wardmesh_domain::documents::SkippedSteps;
 use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_model::system::setup::{MachineChange, MachineStatus, Setup, SetupSkips};
 
-use crate::backend::machine::{MachineChange, MachineStatus};
 use crate::routes::prelude::*;
 
 const STEPS: [&str; 15] = [
@@ -32,15 +32,6 @@ operations! {
     POST "/api/v1/setup/recovery-file" => recovery_file: RULE, Cluster, Page, Seconds, Never, Bearer;
 }
 
-/// What the set-up checklist cannot read elsewhere.
-#[derive(Debug, Serialize, ToSchema)]
-struct Setup {
-    /// The steps that do not apply to this hospital.
-    skipped: Vec<String>,
-    /// Null unless `serve` runs this node and the caller manages the cluster.
-    machine: Option<MachineStatus>,
-}
-
 /// Get the state of the set-up
 #[describe(tag = "cluster", operation_id = "get_setup",
     params(ReadParameters), responses((status = 200, body = Setup)))]
@@ -52,15 +43,6 @@ async fn show(api: Api, asked: Asked) -> Reply {
     let skipped =
         view.document::<SkippedSteps>(SkippedSteps::KEY)?.map(|stored| stored.value.steps);
     Ok(fresh.one(view.applied(), Setup { skipped: skipped.unwrap_or_default(), machine }))
-}
-
-/// The steps to skip.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct SetupSkips {
-    /// Any of `site`, `traffic`, `networks`, `feeds`, `equipment`, `look-alikes`, `scanners`, `mail`, `network`, `certificate`,
-    /// `people`, `backups`, `recovery` and `access`.
-    skipped: Vec<String>,
 }
 
 /// Set the skipped steps of the set-up

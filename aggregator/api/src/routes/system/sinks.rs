@@ -13,9 +13,10 @@ use wardmesh_domain::state::detection::sinks::{
     AddSink, Filter, Format, Settings, Sink, SinkType, Topic,
 };
 use wardmesh_domain::state::intents::Note;
+use wardmesh_model::system::setup::MachineChange;
+use wardmesh_model::system::sinks::{NewSink, SinkChange, SinkTest, SinkView};
 
-use crate::backend::machine::MachineChange;
-use crate::http::choices::{Severities, SinkFormats, SinkTypes, Topics, not_among};
+use crate::http::choices::not_among;
 use crate::routes::prelude::*;
 
 operations! {
@@ -29,145 +30,38 @@ operations! {
 /// A test answers within this time, before a client's default timeout.
 const TEST_WITHIN: Duration = Duration::from_secs(20);
 
-/// A destination for notifications.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewSink {
-    /// Unique name.
-    #[schema(example = "siem")]
-    name: String,
-    /// Protocol.
-    #[serde(rename = "type")]
-    #[schema(value_type = SinkTypes, inline)]
-    kind: String,
-    /// Destination, without credentials. Either this or `url_file` is required.
-    url: Option<String>,
-    /// File in the nodes' secrets directory that holds the destination.
-    url_file: Option<String>,
-    /// Encoding. The default is `cef` for syslog, `text` for email and `json` otherwise.
-    #[schema(value_type = Option<SinkFormats>, inline)]
-    format: Option<String>,
-    /// Topics. The default is `findings` and `exposures`.
-    #[serde(default)]
-    #[schema(value_type = Vec<Topics>, inline)]
-    topics: Vec<String>,
-    /// Omit less severe findings and exposures.
-    #[schema(value_type = Option<Severities>, inline)]
-    min_severity: Option<String>,
-    /// Send only these sites' part of findings and exposures.
-    #[serde(default)]
-    sites: Vec<String>,
-    /// File in the nodes' secrets directory that holds the signing key, token or password.
-    secret_file: Option<String>,
-    /// PEM certificates to trust in addition to the system's.
-    ca: Option<String>,
-    /// SMTP user.
-    username: Option<String>,
-    /// Mail sender.
-    from: Option<String>,
-    /// Mail recipients.
-    #[serde(default)]
-    to: Vec<String>,
-    /// Start at the oldest retained change.
-    #[serde(default)]
-    backfill: bool,
-    /// Replace a sink of the same name and keep its backlog.
-    #[serde(default)]
-    replace: bool,
-    /// Send a test message first, and store nothing if that fails.
-    #[serde(default)]
-    test: bool,
-    /// Under `serve`, the new content of `secret_file`. It implies `test`, and goes into no log.
-    secret: Option<String>,
-}
-
-/// A destination and the state of its delivery.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Sink)]
-struct SinkView {
-    /// Unique name.
-    name: String,
-    /// Protocol.
-    #[serde(rename = "type")]
-    kind: &'static str,
-    /// Destination with possibly secret parts replaced by `...`, or `file:NAME`.
-    url: String,
-    /// Encoding.
-    format: &'static str,
-    /// Topics.
-    topics: Vec<&'static str>,
-    /// Lowest severity that is sent.
-    min_severity: &'static str,
-    /// Sites; empty for all.
-    sites: Vec<String>,
-    /// Name of the secret file.
-    secret_file: Option<String>,
-    /// Mail recipients.
-    to: Vec<String>,
-    /// `new` before the first delivery, then `ok`, `degraded` if a recipient or a message is refused or the backlog is too long, or `failing`.
-    status: &'static str,
-    /// Changes not yet handled, including those that the filters will skip.
-    backlog: u64,
-    /// Number of delivered messages.
-    delivered: u64,
-    /// Time of the latest delivery, which may be a heartbeat.
-    delivered_at: Option<String>,
-    /// Changes that left the feed before they were handled, or that the receiver rejected.
-    missed: u64,
-    /// Start of the current outage.
-    failing_since: Option<String>,
-    /// Why the sink is `failing` or `degraded`.
-    error: Option<String>,
-}
-
-impl SinkView {
-    fn of(view: &View<'_>, sink: &Sink) -> Self {
-        let Sink { settings, progress, .. } = sink.clone();
-        let backlog = view.backlog(sink);
-        let error = view.sink_error(sink);
-        let status = match (&progress.failure, progress.delivered_at) {
-            (Some((_, cause)), _) if cause.starts_with(wardmesh_connectors::sinks::PARTIAL) => {
-                "degraded"
-            }
-            (Some(_), _) => "failing",
-            (None, _) if error.is_some() => "degraded",
-            (None, None) => "new",
-            (None, Some(_)) => "ok",
-        };
-        let failing_since = progress.failure.map(|(since, _)| time(since));
-        Self {
-            url: settings::destination(&settings),
-            name: settings.name,
-            kind: settings.kind.as_str(),
-            format: settings.format.as_str(),
-            topics: settings.filter.topics.iter().map(|topic| topic.as_str()).collect(),
-            min_severity: settings.filter.min_severity.as_str(),
-            sites: settings.filter.sites.iter().flatten().map(ToString::to_string).collect(),
-            secret_file: settings.secret_file,
-            to: settings.to,
-            status,
-            backlog,
-            delivered: progress.delivered,
-            delivered_at: time_of(progress.delivered_at),
-            missed: progress.missed,
-            failing_since,
-            error,
+fn sink_view(view: &View<'_>, sink: &Sink) -> SinkView {
+    let Sink { settings, progress, .. } = sink.clone();
+    let backlog = view.backlog(sink);
+    let error = view.sink_error(sink);
+    let status = match (&progress.failure, progress.delivered_at) {
+        (Some((_, cause)), _) if cause.starts_with(wardmesh_connectors::sinks::PARTIAL) => {
+            "degraded"
         }
+        (Some(_), _) => "failing",
+        (None, _) if error.is_some() => "degraded",
+        (None, None) => "new",
+        (None, Some(_)) => "ok",
+    };
+    let failing_since = progress.failure.map(|(since, _)| time(since));
+    SinkView {
+        url: settings::destination(&settings),
+        name: settings.name,
+        kind: settings.kind.as_str(),
+        format: settings.format.as_str(),
+        topics: settings.filter.topics.iter().map(|topic| topic.as_str()).collect(),
+        min_severity: settings.filter.min_severity.as_str(),
+        sites: settings.filter.sites.iter().flatten().map(ToString::to_string).collect(),
+        secret_file: settings.secret_file,
+        to: settings.to,
+        status,
+        backlog,
+        delivered: progress.delivered,
+        delivered_at: time_of(progress.delivered_at),
+        missed: progress.missed,
+        failing_since,
+        error,
     }
-}
-
-/// A delivered test message.
-#[derive(Debug, Serialize, ToSchema)]
-struct SinkTest {
-    /// Name of the sink.
-    name: String,
-    /// Key of the message.
-    key: String,
-    /// Node that sent it.
-    node: String,
-    /// The remaining check, if the receiver accepts a message before it posts it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    note: Option<&'static str>,
 }
 
 pub(crate) fn choice<T: Copy>(
@@ -246,7 +140,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         &view,
         view.rows::<Sink>(),
         |sink| sink.settings.name.clone().into_bytes(),
-        |sink| SinkView::of(&view, sink),
+        |sink| sink_view(&view, sink),
     )
 }
 
@@ -332,24 +226,6 @@ fn replacement(settings: Settings) -> AddSink {
     }
 }
 
-/// Changes to what a sink sends, and to whom. An omitted member keeps its value.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct SinkChange {
-    /// Topics.
-    #[schema(value_type = Option<Vec<Topics>>, inline)]
-    topics: Option<Vec<String>>,
-    /// Omit less severe findings and exposures.
-    #[schema(value_type = Option<Severities>, inline)]
-    min_severity: Option<String>,
-    /// Sites; empty for all.
-    sites: Option<Vec<String>>,
-    /// Mail recipients.
-    to: Option<Vec<String>>,
-    /// Leave the sink as it is, and save the result as the sink of this name, replacing one that exists.
-    save_as: Option<String>,
-}
-
 /// Change or copy a sink
 ///
 /// Its destination, secret and backlog stay.
@@ -367,7 +243,7 @@ async fn change(
     let settings = {
         let view = api.view(&asked);
         let sink = find(&view, &name)?;
-        let old = SinkView::of(&view, sink);
+        let old = sink_view(&view, sink);
         let topics =
             change.topics.unwrap_or_else(|| old.topics.into_iter().map(str::to_owned).collect());
         let severity = change.min_severity.as_deref().unwrap_or(old.min_severity);
@@ -413,7 +289,7 @@ async fn store(api: &Api, asked: &Asked, add: AddSink, trial_secret: Option<Stri
     decided(receipt, "sink", &name)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
     let view = api.view(asked);
-    let body = Json(SinkView::of(&view, find(&view, &name)?));
+    let body = Json(sink_view(&view, find(&view, &name)?));
     Ok(applied_at(index, (StatusCode::CREATED, body).into_response()))
 }
 

@@ -10,14 +10,14 @@ use serde_json::json;
 use tokio::time::Instant;
 use wardmesh_connectors::sinks::feed::Reader;
 use wardmesh_connectors::sinks::formats::render;
-use wardmesh_connectors::sinks::message::Kind;
-use wardmesh_connectors::sinks::message::Message;
+use wardmesh_connectors::sinks::message::{Kind, Message};
 use wardmesh_connectors::sinks::settings::formats;
 use wardmesh_domain::state::detection::sinks::{Filter, Format, SinkType, Topic};
+use wardmesh_model::choices::{Severities, Topics};
 
 use super::sinks::{choice, filter};
 use crate::access::principal::Principal;
-use crate::http::choices::{Severities, StreamFormats, Topics};
+use crate::http::choices::StreamFormats;
 use crate::http::serve::Draining;
 use crate::query::budget::{Budget, Claim};
 use crate::query::consistency::RETRY;

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use wardmesh_common::tls::token::Token;
 use wardmesh_domain::state::sensing::enrolment::{self, Invite};
+use wardmesh_model::system::tokens::{NewToken, TokenMade, TokenView};
 
 use crate::http::page::descending;
 use crate::routes::prelude::*;
@@ -21,90 +22,20 @@ operations! {
     POST "/api/v1/enrolment-tokens/{id}/withdraw" => withdraw: RUN, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// Settings of a new enrolment token.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewToken {
-    /// Site that the sensors enrol at.
-    #[schema(example = "st-jude")]
-    site: String,
-    /// Display name of the sensors. Defaults to each sensor's hostname.
-    #[serde(default)]
-    name: String,
-    /// Token lifetime in seconds. Defaults to one hour; at most 30 days.
-    #[serde(default)]
-    ttl_seconds: Option<u64>,
-    /// Maximum number of enrolments. Defaults to 1.
-    #[serde(default)]
-    uses: Option<u32>,
-    /// ID of a sensor to replace. The new sensor inherits its history.
-    #[serde(default)]
-    replaces: Option<String>,
-    /// Whether each sensor needs approval before its events are accepted.
-    #[serde(default)]
-    approval: bool,
-    /// Reason for the audit log, at most 1,000 bytes.
-    #[serde(default)]
-    reason: String,
-}
-
-/// A new enrolment token with its secret.
-#[derive(Debug, Serialize, ToSchema)]
-struct TokenMade {
-    /// Token ID.
-    id: u64,
-    /// Secret token, shown once and not stored.
-    token: String,
-    /// Enrolment command to run on the sensor host.
-    command: String,
-    /// Expiry time.
-    expires_at: String,
-}
-
-/// Metadata of an enrolment token, without the secret.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = EnrolmentToken)]
-struct TokenView {
-    /// Token ID.
-    id: u64,
-    /// Token status: `open`, `spent`, `expired` or `withdrawn`.
-    state: &'static str,
-    /// Site that the sensors enrol at.
-    site: String,
-    /// Display name of the sensors; empty to use each sensor's hostname.
-    name: String,
-    /// Maximum number of enrolments.
-    uses: u32,
-    /// Number of enrolments so far.
-    used: u32,
-    /// ID of a sensor to replace. The new sensor inherits its history.
-    replaces: Option<String>,
-    /// Whether each sensor needs approval before its events are accepted.
-    approval: bool,
-    /// Expiry time.
-    expires_at: String,
-    /// User who created the token.
-    by: String,
-    /// Creation time.
-    at: String,
-}
-
-impl TokenView {
-    fn of(token: &enrolment::Token, now: Timestamp) -> Self {
-        let enrolment::Token { number, invite, used, by, at, .. } = token;
-        Self {
-            id: *number,
-            state: token.state(now),
-            site: invite.site.to_string(),
-            name: invite.name.clone(),
-            uses: invite.uses,
-            used: *used,
-            replaces: invite.replaces.map(|sensor| sensor.to_string()),
-            approval: invite.approval,
-            expires_at: time(invite.until),
-            by: by.clone(),
-            at: time(*at),
-        }
+fn token_view(token: &enrolment::Token, now: Timestamp) -> TokenView {
+    let enrolment::Token { number, invite, used, by, at, .. } = token;
+    TokenView {
+        id: *number,
+        state: token.state(now),
+        site: invite.site.to_string(),
+        name: invite.name.clone(),
+        uses: invite.uses,
+        used: *used,
+        replaces: invite.replaces.map(|sensor| sensor.to_string()),
+        approval: invite.approval,
+        expires_at: time(invite.until),
+        by: by.clone(),
+        at: time(*at),
     }
 }
 
@@ -120,7 +51,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         &state,
         state.tokens().rev(),
         |token| descending(token.number),
-        |token| TokenView::of(token, state.at()),
+        |token| token_view(token, state.at()),
     )
 }
 

@@ -1,24 +1,12 @@
 //! `/version`: the build of this node.
 
 use wardmesh_domain::state::command::newest_version;
+use wardmesh_model::system::version::Version;
 
 use crate::routes::prelude::*;
 
 operations! {
     GET "/version" => version: KNOWN, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// Build information.
-#[derive(Debug, Serialize, ToSchema)]
-struct Version {
-    /// Program name: `wardmesh-aggregator`.
-    name: &'static str,
-    /// Software version.
-    version: &'static str,
-    /// Newest apply (state machine) version that this build supports.
-    apply_version: u16,
-    /// API version, as used in paths.
-    api: &'static str,
 }
 
 /// Get the node's version

@@ -1,19 +1,19 @@
 //! `/advisories`: vulnerability advisories from vendors and agencies.
 
 use wardmesh_domain::state::vulnerabilities::advisories::Notice;
+use wardmesh_model::vulnerabilities::advisories::{AdvisoryDetail, AdvisoryRow, VersionView};
 use wardmesh_vulnerabilities::exposures::{Advised, InstalledCount, Selection};
 
-use super::exposures::{SiteCounts, counts, coverage};
-use crate::http::coverage::CoverageView;
+use super::exposures::{counts, coverage};
 use crate::routes::prelude::*;
+use crate::routes::vulnerabilities::advisories::details::{
+    advised_at, advised_view, advisory_publication,
+};
 
-mod details;
+pub(crate) mod details;
 mod import;
 mod letters;
 mod records;
-
-pub(super) use details::AdvisedView;
-use details::{AdvisoryPublication, AdvisoryRemediation, AdvisoryScore, AdvisoryVulnerability};
 
 operations! {
     GET "/api/v1/advisories" => list: SEE, Sites, Page, Seconds, List, Bearer;
@@ -21,93 +21,22 @@ operations! {
     + import, letters, records
 }
 
-/// A vulnerability advisory.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Advisory)]
-struct AdvisoryRow {
-    /// Advisory ID assigned by the publisher.
-    #[schema(example = "ICSMA-22-174-01")]
-    id: String,
-    /// Advisory title.
-    title: String,
-    /// CVE IDs covered by the advisory.
-    cves: Vec<String>,
-    /// The advisory's CVEs that are known exploited, according to the imported KEV catalogue
-    /// or their own records.
-    known_exploited: Vec<String>,
-    /// Number of products listed.
-    products: usize,
-    /// Time of the latest import that created or changed the advisory.
-    imported_at: String,
-    #[serde(flatten)]
-    publication: AdvisoryPublication,
+fn version_view(
+    (InstalledCount { name, version, standing }, devices): (InstalledCount, u32),
+) -> VersionView {
+    VersionView { name, version, state: standing.as_str(), devices }
 }
 
-/// An advisory with its products.
-#[derive(Debug, Serialize, ToSchema)]
-struct AdvisoryDetail {
-    #[serde(flatten)]
-    row: AdvisoryRow,
-    /// The impact in the publisher's words.
-    summary: Option<String>,
-    /// Whether the CVE was rejected, or all its records or the letter were withdrawn.
-    withdrawn: bool,
-    /// The vulnerabilities, known exploited ones first and then by severity.
-    vulnerabilities: Vec<AdvisoryVulnerability>,
-    /// Affected products as published.
-    affected: Vec<AdvisedView>,
-    /// Products that the advisory lists as fixed or not affected.
-    unaffected: Vec<AdvisedView>,
-    /// CVSS scores and vectors.
-    scores: Vec<AdvisoryScore>,
-    /// Remediations as published.
-    remediations: Vec<AdvisoryRemediation>,
-    /// Other advisories with the requested CVE or ID.
-    see_also: Vec<String>,
-    /// Highest EPSS probability of exploitation within 30 days among the CVEs, in parts per
-    /// million.
-    likelihood: Option<u32>,
-    /// Number of matching devices by site and exposure status.
-    #[schema(value_type = BTreeMap<String, BTreeMap<String, u32>>)]
-    sites: SiteCounts,
-    /// Product versions installed on matching devices.
-    installed: Vec<VersionView>,
-    /// The devices that were checked for the requested advisory or CVE, and those that could not be.
-    coverage: CoverageView,
-}
-
-/// Devices with one version of a product.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = InstalledVersion)]
-struct VersionView {
-    /// Product name reported by the devices.
-    name: String,
-    /// Product version, if observed.
-    version: Option<String>,
-    /// Exposure status.
-    state: &'static str,
-    /// Number of devices.
-    devices: u32,
-}
-
-impl VersionView {
-    fn of((InstalledCount { name, version, standing }, devices): (InstalledCount, u32)) -> Self {
-        Self { name, version, state: standing.as_str(), devices }
-    }
-}
-
-impl AdvisoryRow {
-    fn of(advised: &Advised) -> Self {
-        let Notice { id, title, cves, .. } = &advised.notice;
-        Self {
-            id: id.clone(),
-            title: title.clone(),
-            known_exploited: advised.exploited.clone(),
-            cves: cves.clone(),
-            products: advised.count_products(),
-            imported_at: time(advised.since.0),
-            publication: AdvisoryPublication::of(advised),
-        }
+fn advisory_row(advised: &Advised) -> AdvisoryRow {
+    let Notice { id, title, cves, .. } = &advised.notice;
+    AdvisoryRow {
+        id: id.clone(),
+        title: title.clone(),
+        known_exploited: advised.exploited.clone(),
+        cves: cves.clone(),
+        products: advised.count_products(),
+        imported_at: time(advised.since.0),
+        publication: advisory_publication(advised),
     }
 }
 
@@ -126,7 +55,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     let taken = paging.take(
         catalogue.search(query).filter(|one| one.is_within(asked.principal.sites.as_deref())),
         |one| one.notice.id.clone().into_bytes(),
-        |one| AdvisoryRow::of(one),
+        |one| advisory_row(one),
     )?;
     let page = paging.page(taken.last, None, None);
     Ok(fresh.list(&asked, taken.items, page, fresh.meta(&api.view(&asked))))
@@ -159,19 +88,17 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     })?;
     let tally = survey.tally(at);
     let view = AdvisoryDetail {
-        row: AdvisoryRow::of(advised),
+        row: advisory_row(advised),
         summary: advised.summary().map(str::to_owned),
         withdrawn: advised.is_withdrawn(),
         vulnerabilities: details::vulnerabilities(advised),
         coverage,
-        affected: (0..advised.count_products())
-            .filter_map(|at| AdvisedView::at(advised, at))
-            .collect(),
+        affected: (0..advised.count_products()).filter_map(|at| advised_at(advised, at)).collect(),
         unaffected: advised
             .details
             .unaffected
             .iter()
-            .map(|(one, more)| AdvisedView::of(advised, (one, more)))
+            .map(|(one, more)| advised_view(advised, (one, more)))
             .collect(),
         scores: details::scores(advised),
         remediations: details::remediations(advised),
@@ -182,7 +109,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
             .collect(),
         likelihood: advised.likelihood,
         sites: counts(&tally),
-        installed: tally.versions.into_iter().map(VersionView::of).collect(),
+        installed: tally.versions.into_iter().map(version_view).collect(),
     };
     Ok(fresh.one(api.view(&asked).applied(), view))
 }

@@ -1,14 +1,17 @@
 //! `/exposures`: the devices that advisories match, with the reason, priority and disposition.
 
 use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_model::envelope::Page;
+use wardmesh_model::vulnerabilities::exposures::ExposureView;
 use wardmesh_vulnerabilities::exposures::{Cursor, Matcher, Selection, Standing, Surveyed};
 
 use crate::http::choices::{ExposureStates, Groupings};
-use crate::http::page::{LIMIT_MAX, Page};
+use crate::http::page::LIMIT_MAX;
 use crate::routes::prelude::*;
+use crate::routes::vulnerabilities::exposures::view::{ranked_exposure, selected_exposure};
 
 mod coverage;
-mod equipment;
+pub(crate) mod equipment;
 mod matrix;
 mod models;
 mod software;
@@ -16,10 +19,9 @@ mod treat;
 mod view;
 
 pub(crate) use coverage::coverage;
-pub(super) use equipment::{EquipmentView, with_equipment};
-pub(super) use matrix::{SiteCounts, counts};
+pub(super) use equipment::with_equipment;
+pub(super) use matrix::counts;
 pub(super) use models::read_model;
-use view::ExposureView;
 
 operations! {
     GET "/api/v1/devices/{id}/exposures" => of_device: SEE, Sites, Page, Seconds, List, Bearer;
@@ -92,7 +94,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         let views = rows.iter().filter_map(|one| {
             with_equipment(&api, &principal, &survey, one.device, |equipment| {
                 let assessed = matcher.assess_equipment(&principal.tenant, equipment);
-                ExposureView::selected(
+                selected_exposure(
                     &assessed,
                     &assessed.exposure(one.advisory)?,
                     &selection,
@@ -130,7 +132,7 @@ async fn of_device(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
         let matcher = Matcher::new(&catalogue, &treatments);
         let assessed = matcher.assess_equipment(&principal.tenant, found.equipment());
         (
-            ExposureView::ranked(&assessed, &selection, deadlines),
+            ranked_exposure(&assessed, &selection, deadlines),
             coverage::of_equipment(&api, &principal, &assessed),
         )
     });

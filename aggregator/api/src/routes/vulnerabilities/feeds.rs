@@ -4,6 +4,7 @@ use wardmesh_domain::advisory::cve;
 use wardmesh_domain::state::vulnerabilities::feeds::{Feed, Progress};
 use wardmesh_domain::state::vulnerabilities::imports::{Part, PartImport};
 use wardmesh_files::json;
+use wardmesh_model::vulnerabilities::feeds::{FeedCheck, FeedPart, FeedStatus, Feeds};
 
 use crate::http::body::Upload;
 use crate::routes::prelude::*;
@@ -16,39 +17,6 @@ operations! {
     GET "/api/v1/feeds" => status: SEE, Sites, Page, Seconds, Never, Bearer;
     PUT "/api/v1/feeds/{name}" => record: RUN, Tenant, Page, Seconds, Never, Bearer;
     PUT "/api/v1/feeds/{name}/parts/{part}" => record_part: RUN, Tenant, Page, Seconds, Never, Bearer;
-}
-
-/// The state of all vulnerability feeds.
-#[derive(Debug, Serialize, ToSchema)]
-struct Feeds {
-    /// CSAF, KEV, EPSS, NVD, OSV and recalls.
-    feeds: Vec<FeedStatus>,
-    /// One sentence for each partial or stale feed, and for each missing one but OSV and recalls.
-    warnings: Vec<String>,
-}
-
-/// The state of one vulnerability feed.
-#[derive(Debug, Serialize, ToSchema)]
-struct FeedStatus {
-    /// `csaf`, `kev`, `epss`, `nvd`, `osv` or `recalls`.
-    feed: &'static str,
-    /// `missing`, `partial`, `stale` or `current`.
-    state: &'static str,
-    /// False until `cluster upgrade` lets the cluster store this feed.
-    available: bool,
-    /// Outstanding documents, files or recalls of a partial feed, if their number is known.
-    left: Option<u32>,
-    /// Version of the KEV catalogue or EPSS scores.
-    version: Option<String>,
-    /// Number of advisories, CVEs, records or recalls.
-    entries: usize,
-    /// Date of the data, or else of its latest import or check.
-    as_of: Option<String>,
-    /// Time of the latest complete `advisories update`.
-    checked_at: Option<String>,
-    /// The recorded cursor, if `cursors=true`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    cursor: Option<String>,
 }
 
 /// Show the age of the vulnerability feeds
@@ -85,21 +53,6 @@ async fn status(api: Api, asked: Asked) -> Reply {
         .one(state.applied(), Feeds { feeds: feeds.collect(), warnings: state.feed_warnings() }))
 }
 
-/// The result of checking a feed for changes.
-#[derive(Debug, Deserialize, Serialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct FeedCheck {
-    /// Up to 1 MiB of text that tells the client's next check which files it has fetched. An import
-    /// omits it, and leaves the cursor and the time of the latest update as they are.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    cursor: Option<String>,
-    /// Whether every file of the feed is now imported.
-    complete: bool,
-    /// Outstanding documents, files or recalls, if their number is known.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    left: Option<u32>,
-}
-
 /// Record a check of a feed
 ///
 /// Used by `wardmesh advisories update`. Returns 409 before apply version 3.
@@ -125,19 +78,6 @@ pub(super) async fn commit(api: &Api, asked: &Asked, intent: Intent) -> Result<u
     let (receipt, index) = api.decide(asked, String::new(), intent).await?;
     decided(receipt, "feed", "data")?;
     Ok(index)
-}
-
-/// A file of NVD or OSV whose wanted records are all imported.
-#[derive(Debug, Deserialize, Serialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct FeedPart {
-    /// The highest generation in the watch list that filtered the file.
-    generation: u32,
-    /// The time up to which the file has the publisher's changes (RFC 3339).
-    as_of: String,
-    /// The CVEs that were left out.
-    #[serde(default, skip_serializing)]
-    filtered_out: Vec<String>,
 }
 
 /// Record the import of a feed's file

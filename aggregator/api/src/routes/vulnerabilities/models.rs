@@ -1,7 +1,9 @@
 //! `/models`: what is known about a model, whether or not the hospital owns it.
 
+use wardmesh_model::vulnerabilities::models::ModelReview;
+
 use crate::http::openapi::IntoParams;
-use crate::query::vulnerabilities::models::{self, ModelReview, Named};
+use crate::query::vulnerabilities::models::{self, Named};
 use crate::routes::prelude::*;
 
 mod firmware;

@@ -5,13 +5,16 @@ use std::collections::{BTreeSet, HashMap};
 use wardmesh_domain::state::vulnerabilities::feeds::{Feed, Progress};
 use wardmesh_domain::state::vulnerabilities::imports::{Part, PartImport};
 use wardmesh_domain::state::vulnerabilities::recalls::Recall;
+use wardmesh_model::vulnerabilities::exposures::EquipmentView;
+use wardmesh_model::vulnerabilities::recalls::{RecallView, RecallsImported};
 use wardmesh_vulnerabilities::exposures::{Matcher, OTHER_FILE, Selection, Survey};
 use wardmesh_vulnerabilities::recalls;
 
-use super::exposures::{EquipmentView, with_equipment};
+use super::exposures::with_equipment;
 use crate::http::body::Upload;
-use crate::http::coverage::CoverageView;
+use crate::http::coverage::coverage_view;
 use crate::routes::prelude::*;
+use crate::routes::vulnerabilities::exposures::equipment::equipment_view;
 
 /// Keeps a command below the size limit of a log entry, even if every text has its full length.
 const RECALLS_PER_COMMAND: usize = 200;
@@ -26,66 +29,22 @@ operations! {
     GET "/api/v1/recalls/{id}/devices" => devices: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
-/// An FDA device recall.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Recall)]
-struct RecallView {
-    /// FDA recall number.
-    id: String,
-    /// Recall class, from 1 (most severe) to 3. Only enforcement reports have it.
-    class: Option<u8>,
-    /// Status as published.
-    status: String,
-    /// False once the recall is completed or terminated.
-    open: bool,
-    /// Date on which the firm began the recall.
-    initiated_on: String,
-    /// Recalling firm.
-    firm: String,
-    /// Product description.
-    product: String,
-    /// Affected lots, serial numbers or versions. They are not matched: check each unit.
-    units: String,
-    /// Reason for the recall.
-    reason: String,
-    /// Action that the firm asks for.
-    action: String,
-    /// Number of devices and CMMS entries of the product.
-    devices: usize,
-}
-
-/// The result of a recall import.
-#[derive(Debug, Serialize, ToSchema)]
-struct RecallsImported {
-    /// Number of records added or updated.
-    imported: usize,
-    /// Number of records that cannot be matched.
-    skipped: usize,
-    /// Reasons for the first 100 skipped records.
-    reasons: Vec<String>,
-    /// Number of records on all pages of the query, if the response states it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    total: Option<u64>,
-}
-
-impl RecallView {
-    fn of(recall: &Recall, devices: usize) -> Self {
-        let Recall { id, firm, product, units, reason, action, status, initiated_on, class } =
-            recall.clone();
-        let (class, open) = ((class > 0).then_some(class), recall.is_open());
-        Self {
-            id,
-            class,
-            status,
-            open,
-            initiated_on,
-            firm,
-            product,
-            units,
-            reason,
-            action,
-            devices,
-        }
+fn recall_view(recall: &Recall, devices: usize) -> RecallView {
+    let Recall { id, firm, product, units, reason, action, status, initiated_on, class } =
+        recall.clone();
+    let (class, open) = ((class > 0).then_some(class), recall.is_open());
+    RecallView {
+        id,
+        class,
+        status,
+        open,
+        initiated_on,
+        firm,
+        product,
+        units,
+        reason,
+        action,
+        devices,
     }
 }
 
@@ -141,7 +100,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     let taken = paging.take(
         wanted,
         |(recall, _)| recall.id.clone().into_bytes(),
-        |(recall, count)| RecallView::of(recall, *count),
+        |(recall, count)| recall_view(recall, *count),
     )?;
     let view = api.view(&asked);
     let (feed, selection) = (
@@ -149,8 +108,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         Selection { devices: Vec::from_iter(id), ..Selection::default() },
     );
     let coverage = survey.recall_coverage(&selection, feed.state() == "current");
-    let meta =
-        fresh.meta(&view).covering(CoverageView::new(&coverage, Vec::from_iter(feed.warning())));
+    let meta = fresh.meta(&view).covering(coverage_view(&coverage, Vec::from_iter(feed.warning())));
     Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), meta))
 }
 
@@ -162,7 +120,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let survey = api.survey(&asked).await?;
     let (recall, units) = find(&survey, &id)?;
-    Ok(fresh.one(api.view(&asked).applied(), RecallView::of(recall, units.len())))
+    Ok(fresh.one(api.view(&asked).applied(), recall_view(recall, units.len())))
 }
 
 /// List the equipment that a recall names
@@ -179,7 +137,7 @@ async fn devices(api: Api, Path(id): Path<String>, request: ListRequest) -> Repl
     let views = taken
         .items
         .into_iter()
-        .filter_map(|id| with_equipment(&api, &asked.principal, &survey, id, EquipmentView::of));
+        .filter_map(|id| with_equipment(&api, &asked.principal, &survey, id, equipment_view));
     Ok(fresh.list(
         &asked,
         views.collect(),

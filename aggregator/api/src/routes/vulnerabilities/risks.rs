@@ -1,21 +1,21 @@
 //! `/risks`: devices and remedies, ranked by risk.
 
+use wardmesh_model::vulnerabilities::risks::{RankedAction, RankedDevice};
 use wardmesh_query::inventory::device_search::{Filter, Order, Position};
 use wardmesh_vulnerabilities::exposures::Urgency;
 use wardmesh_vulnerabilities::risk::Kind;
 
 use crate::http::choices::ActionOrders;
-use crate::http::coverage::CoverageView;
+use crate::http::coverage::coverage_view;
 use crate::http::page::{Paging, Rows};
 use crate::routes::inventory::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
+use crate::routes::vulnerabilities::risks::view::{add_work, ranked_action, ranked_device};
 
 mod rates;
 mod trend;
 mod view;
 mod weights;
-
-use view::{RankedAction, RankedDevice};
 
 operations! {
     GET "/api/v1/risks" => devices: SEE, Sites, Page, Seconds, List, Bearer;
@@ -50,7 +50,7 @@ async fn devices(api: Api, request: ListRequest) -> Reply {
         let mut rows = Rows::default();
         found.show(&ids, |view, device, risk| {
             let absence = view.absence(&found.units, risk.assessed.equipment);
-            rows.push(&RankedDevice::of(device, absence, risk));
+            rows.push(&ranked_device(device, absence, risk));
         });
         (rows, paging.page(last.map(Position::to_bytes), filter.seen_since, None), coverage)
     });
@@ -60,7 +60,7 @@ async fn devices(api: Api, request: ListRequest) -> Reply {
         &asked,
         rows,
         &page,
-        &fresh.meta(&view).covering(CoverageView::new(&coverage, view.feed_warnings())),
+        &fresh.meta(&view).covering(coverage_view(&coverage, view.feed_warnings())),
     )
 }
 
@@ -89,7 +89,7 @@ async fn actions(api: Api, request: ListRequest) -> Reply {
             actions,
             |(rank, _)| rank.to_be_bytes(),
             |(_, (remedy, action))| {
-                RankedAction::of(remedy, action, &found.assessor.catalogue, deadlines)
+                ranked_action(remedy, action, &found.assessor.catalogue, deadlines)
             },
         );
         taken.map(|taken| {
@@ -99,11 +99,11 @@ async fn actions(api: Api, request: ListRequest) -> Reply {
     let (mut rows, page, coverage) = ranked.await??;
     let view = api.view(&asked);
     let sites = Vec::from_iter(asked.parameters().all("site").filter_map(|id| id.parse().ok()));
-    rows.iter_mut().for_each(|row| row.add_work(&view, &sites));
+    rows.iter_mut().for_each(|row| add_work(row, &view, &sites));
     Ok(fresh.list(
         &asked,
         rows,
         page,
-        fresh.meta(&view).covering(CoverageView::new(&coverage, view.feed_warnings())),
+        fresh.meta(&view).covering(coverage_view(&coverage, view.feed_warnings())),
     ))
 }

@@ -1,6 +1,9 @@
 //! `/sboms`: software bills of materials and VEX, attached to a model and firmware.
 
 use wardmesh_domain::state::vulnerabilities::sboms::{Component, Sbom, Statement};
+use wardmesh_model::vulnerabilities::sboms::{
+    SbomComponent, SbomDetail, SbomImported, SbomRow, VexStatement,
+};
 use wardmesh_vulnerabilities::exposures::{Feeds, Gap, Survey};
 use wardmesh_vulnerabilities::sbom;
 
@@ -13,78 +16,6 @@ operations! {
     POST "/api/v1/sboms/import" => import: LABEL, Tenant, Page, Seconds, Never, Bearer;
     GET "/api/v1/sboms/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
     DELETE "/api/v1/sboms/{id}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
-}
-
-/// An SBOM and the equipment that it describes.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Sbom)]
-struct SbomRow {
-    /// SBOM ID, derived from vendor, model and firmware.
-    id: String,
-    /// Manufacturer.
-    vendor: String,
-    /// Model name.
-    model: String,
-    /// Firmware version or range; null for every version.
-    firmware: Option<String>,
-    /// Format of the imported document.
-    format: String,
-    /// Number of components.
-    component_count: usize,
-    /// Number of VEX statements.
-    statement_count: usize,
-    /// Number of devices and CMMS entries that have, or may have, this model and firmware.
-    devices: usize,
-}
-
-/// The stored SBOM after an import.
-#[derive(Debug, Serialize, ToSchema)]
-struct SbomImported {
-    #[serde(flatten)]
-    row: SbomRow,
-    /// Parts of the SBOM that cannot be matched.
-    warnings: Vec<String>,
-}
-
-/// An SBOM with its content.
-#[derive(Debug, Serialize, ToSchema)]
-struct SbomDetail {
-    #[serde(flatten)]
-    row: SbomRow,
-    /// Components, with nested ones flattened.
-    components: Vec<SbomComponent>,
-    /// VEX statements, oldest first.
-    statements: Vec<VexStatement>,
-}
-
-/// A component of an SBOM.
-#[derive(Debug, Serialize, ToSchema)]
-struct SbomComponent {
-    /// Component name.
-    name: String,
-    /// Version; empty if not stated.
-    version: String,
-    /// Supplier; empty if not stated.
-    supplier: String,
-    /// ID in the document, package URLs and CPE names.
-    references: Vec<String>,
-    /// Why it cannot be checked for vulnerabilities, as in `meta.coverage`; null if it can.
-    not_checked: Option<&'static str>,
-}
-
-/// A manufacturer's statement on one vulnerability.
-#[derive(Debug, Serialize, ToSchema)]
-struct VexStatement {
-    /// CVE or other vulnerability ID.
-    vulnerability: String,
-    /// `affected`, `under_investigation`, `unknown`, `fixed` or `not_affected`.
-    status: &'static str,
-    /// Component reference; empty for the whole product.
-    target: String,
-    /// Versions of the target; empty for all.
-    versions: String,
-    /// Reason for the status.
-    justification: String,
 }
 
 fn row(survey: &Survey, at: usize) -> SbomRow {

@@ -2,36 +2,19 @@
 
 use wardmesh_domain::documents::{ScanHost, ScanImport, WaitingHosts};
 use wardmesh_inventory::scanner_exports::Scanner;
+use wardmesh_model::vulnerabilities::scan_import::ImportedScan;
+use wardmesh_model::vulnerabilities::scans::ScannerResults;
 use wardmesh_vulnerabilities::scans;
 
 use crate::http::stream::LongFile;
 use crate::query::inventory::equipment_import::commit;
-use crate::query::vulnerabilities::scan_import::{ImportedScan, Request, run};
+use crate::query::vulnerabilities::scan_import::{Request, run};
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/scans" => list: SEE, Tenant, Page, Seconds, List, Bearer;
     POST "/api/v1/scans/import" => import: LABEL, Tenant, Page, Minutes, Never, Bearer;
     DELETE "/api/v1/scans/{name}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
-}
-
-/// The stored results of one scanner.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-struct ScannerResults {
-    /// `nessus`, `qualys` or `greenbone`.
-    scanner: String,
-    /// Number of devices with results.
-    devices: usize,
-    /// Number of results, one for each device and check.
-    results: usize,
-    /// Number of hosts whose results wait for their devices.
-    waiting: usize,
-    /// Time of the oldest result.
-    oldest: Option<String>,
-    /// Time of the latest result.
-    latest: Option<String>,
-    /// Time of the latest import that changed them.
-    imported_at: String,
 }
 
 /// List the scanners that have results

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use wardmesh_model::work::activity::ActivityView;
+
 use crate::http::page::take;
 use crate::query::format::given;
 use crate::query::work::activity::{self, Activity};
@@ -12,34 +14,6 @@ const LOOKS_MAX: usize = 10_000;
 
 operations! {
     GET "/api/v1/activity" => list: SEE, Sites, Page, Seconds, List, Bearer;
-}
-
-/// One change.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Activity)]
-struct ActivityView {
-    /// Time.
-    at: String,
-    /// The author's name in the audit log.
-    by: String,
-    /// The author's own name, if the author is a person.
-    person: Option<String>,
-    /// What was done, such as `Resolved`.
-    action: String,
-    /// The title or name of what was changed.
-    title: String,
-    /// `finding`, `device` or `work`; null for anything else.
-    kind: Option<&'static str>,
-    /// The ID of that finding, device or work item.
-    subject: Option<String>,
-    /// Further values of the change.
-    detail: Option<String>,
-    /// The author's note or reason.
-    note: Option<String>,
-    /// The sites of the subject; empty for all.
-    sites: Vec<String>,
-    /// The ID for `/changes`, while the change can be undone.
-    change: Option<u64>,
 }
 
 /// List changes to findings, devices, work and policies

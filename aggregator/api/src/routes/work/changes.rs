@@ -5,6 +5,7 @@ use wardmesh_domain::state::detection::findings::Status;
 use wardmesh_domain::state::detection::undo::Undoable;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_inventory::summary::display_name;
+use wardmesh_model::work::changes::ChangeView;
 
 use crate::http::page::descending;
 use crate::http::permits::{LABEL, Permit, Reach};
@@ -14,24 +15,6 @@ operations! {
     GET "/api/v1/changes" => list: SEE, Sites, Page, Seconds, List, Bearer;
     GET "/api/v1/changes/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
     POST "/api/v1/changes/{id}/undo" => undo: JUDGE, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// A change of labels or findings.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = RecentChange)]
-struct ChangeView {
-    /// The applied index that the change's response had in its header.
-    id: u64,
-    /// What it changed.
-    summary: String,
-    /// Author.
-    by: String,
-    /// Time.
-    at: String,
-    /// Whether it was undone.
-    undone: bool,
-    /// Values that the undo kept, because they had been changed again.
-    kept: u32,
 }
 
 fn summary(view: &View<'_>, change: &Undoable) -> String {
@@ -69,17 +52,15 @@ fn summary(view: &View<'_>, change: &Undoable) -> String {
     format!("Labelled {subject}: {}", values.collect::<Vec<_>>().join(", "))
 }
 
-impl ChangeView {
-    fn of(view: &View<'_>, change: &Undoable) -> Self {
-        let (undone, kept) = (change.kept.is_some(), change.kept.unwrap_or(0));
-        Self {
-            id: change.number,
-            summary: summary(view, change),
-            by: change.by.clone(),
-            at: time(change.at),
-            undone,
-            kept,
-        }
+fn change_view(view: &View<'_>, change: &Undoable) -> ChangeView {
+    let (undone, kept) = (change.kept.is_some(), change.kept.unwrap_or(0));
+    ChangeView {
+        id: change.number,
+        summary: summary(view, change),
+        by: change.by.clone(),
+        at: time(change.at),
+        undone,
+        kept,
     }
 }
 
@@ -94,7 +75,7 @@ fn find(api: &Api, asked: &Asked, id: &str) -> Result<(ChangeView, bool), Proble
         .undoables()
         .find(|change| change.number == number)
         .ok_or_else(|| Problem::no_such("change", number))?;
-    Ok((ChangeView::of(&view, change), change.findings.is_empty()))
+    Ok((change_view(&view, change), change.findings.is_empty()))
 }
 
 /// List the changes that can be undone
@@ -109,7 +90,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         &view,
         view.undoables(),
         |change| descending(change.number),
-        |change| ChangeView::of(&view, change),
+        |change| change_view(&view, change),
     )
 }
 

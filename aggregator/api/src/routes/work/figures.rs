@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::resources::risk_history::{DAYS_MAX, day};
+use wardmesh_model::work::figures::{FigureDay, FigureImport, FigureValues, FigureView};
 
 use crate::query::work::figures::history::{self, Day};
 use crate::query::work::figures::members::{self, Members, WEEK_DAYS};
@@ -21,42 +22,6 @@ operations! {
     GET "/api/v1/figures/history" => list_days: SEE, Sites, Page, Seconds, List, Bearer;
     POST "/api/v1/figures/history" => import: RULE, Tenant, Page, Seconds, Never, Bearer;
     + changes
-}
-
-/// A figure's value now and earlier. An earlier one is null if it was not measured.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-struct FigureValues {
-    /// The present value; null for a median of nothing.
-    value: Option<u64>,
-    /// For a count of devices: the present value with the listed equipment that no sensor has seen. Units that may be unjoined devices of their model or class count once.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    with_listed: Option<u64>,
-    /// The value at the end of the UTC day seven days ago.
-    week_ago: Option<u64>,
-    /// The value 30 days ago.
-    month_ago: Option<u64>,
-    /// The value 91 days ago.
-    quarter_ago: Option<u64>,
-}
-
-/// One headline figure.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-#[schema(as = Figure)]
-struct FigureView {
-    /// Its name in the history, such as `vulnerable`.
-    key: &'static str,
-    /// Its name for people.
-    title: &'static str,
-    /// The console page that lists what it counts.
-    list: String,
-    /// Whether it is a part of `medical_devices`.
-    share: bool,
-    /// Whether it counts devices, which `/figures/changes` compares with those of a week ago.
-    counts_devices: bool,
-    #[serde(flatten)]
-    values: FigureValues,
-    /// The count at each site. What is at several sites counts at each.
-    sites: BTreeMap<String, FigureValues>,
 }
 
 /// The site of a request, and the sites whose history answers it.
@@ -125,19 +90,6 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     request.answer(&view, (0_u8..).zip(figures), |(rank, _)| [*rank], |(_, figure)| figure.clone())
 }
 
-/// The figures at the end of one UTC day.
-#[derive(Debug, Deserialize, Serialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct FigureDay {
-    /// The date, such as `2026-03-01`.
-    date: String,
-    /// Whether the values were imported, and not measured here. An import ignores it.
-    #[serde(default)]
-    imported: bool,
-    /// The value of each figure, by its key.
-    values: BTreeMap<String, u64>,
-}
-
 /// List the figures of earlier days
 ///
 /// Oldest first, without today and without the days that were not measured.
@@ -164,19 +116,6 @@ async fn list_days(api: Api, request: ListRequest) -> Reply {
             values: values.clone(),
         },
     )
-}
-
-/// Earlier figures of a site or of the tenant.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct FigureImport {
-    /// Site ID. Omit for all sites together.
-    site: Option<String>,
-    /// Days of the last 400 that have no figures yet.
-    days: Vec<FigureDay>,
-    /// The IDs of the devices that some figures counted, by date and then by the figure's key. Only the last seven days can have them.
-    #[serde(default)]
-    devices: BTreeMap<String, BTreeMap<String, Vec<String>>>,
 }
 
 /// The UTC day of a date such as `2026-03-01`.

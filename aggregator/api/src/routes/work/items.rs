@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use wardmesh_domain::state::detection::work::{Progress, Task, WorkItem};
 use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_model::work::items::{ActionWork, WorkNote, WorkView};
 use wardmesh_query::work::items::progress::SELECTION_PREFIX;
 use wardmesh_vulnerabilities::exposures::Urgency;
 
@@ -11,7 +12,7 @@ use crate::http::choices::WorkStatuses;
 use crate::http::page::Taken;
 use crate::query::format::given;
 use crate::query::work::items;
-use crate::query::work::tickets::{Subject, TicketView};
+use crate::query::work::tickets::Subject;
 use crate::routes::prelude::*;
 
 mod acceptances;
@@ -26,110 +27,17 @@ operations! {
     + acceptances, change, deadlines, tickets, units
 }
 
-/// A task with an owner and a due date.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = WorkItem)]
-struct WorkView {
-    /// Its number.
-    id: u64,
-    /// Title.
-    title: String,
-    /// `advisory`, `recall`, `remedy`, `finding` or `selection`.
-    kind: &'static str,
-    /// The ID of the advisory, recall or finding, or the key of the remedy.
-    subject: String,
-    /// Its sites; empty for all.
-    sites: Vec<String>,
-    /// The sites that have open units.
-    open_sites: std::collections::BTreeSet<String>,
-    /// Severity. It sets the default due date of work without an urgency.
-    severity: &'static str,
-    /// `now`, `soon` or `routine`: that of its action or advisory. Null if it is closed, or addresses no open vulnerability.
-    urgency: Option<&'static str>,
-    /// Set while it is open.
-    #[serde(skip)]
-    task: Option<Task>,
-    /// `open`, `overdue` or `closed`.
-    status: &'static str,
-    /// Responsible person or team.
-    owner: Option<String>,
-    /// The name of that person or team; null if the owner is unknown or disabled.
-    owner_name: Option<String>,
-    /// Due time.
-    due: String,
-    /// Number of a ticket in another system.
-    ticket: Option<String>,
-    /// Link to that ticket.
-    ticket_url: Option<String>,
-    /// The tickets that connectors follow.
-    tickets: Vec<TicketView>,
-    /// Firmware that ends a recall.
-    fixed_version: Option<String>,
-    /// Units that count, which are all but the removed ones.
-    total: usize,
-    /// Units that are fixed or done.
-    done: usize,
-    /// Those of them that report a fixed version themselves.
-    confirmed: usize,
-    /// Units whose exposure is accepted or mitigated, or that are out of service.
-    deferred: usize,
-    /// Units that need the work and exceed the 5,000 that an item lists.
-    untracked: u32,
-    /// Notes, oldest first.
-    notes: Vec<WorkNote>,
-    /// Creation time.
-    created_at: String,
-    /// Creator.
-    created_by: String,
-    /// Closing time.
-    closed_at: Option<String>,
-    /// The caller lacks some of its sites, and can only mark its own units.
-    read_only: bool,
-}
-
-/// The open work item of an action.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct ActionWork {
-    /// Its number.
-    id: u64,
-    /// `open` or `overdue`.
-    status: &'static str,
-    /// Responsible person or team.
-    owner: Option<String>,
-    /// The name of that person or team.
-    owner_name: Option<String>,
-    /// Due time.
-    due: String,
-    /// Units that count.
-    total: usize,
-    /// Units that are fixed or done.
-    done: usize,
-}
-
-impl ActionWork {
-    pub(crate) fn of(view: &View<'_>, item: &WorkItem) -> Self {
-        let (done, total) = item.tally();
-        Self {
-            id: item.number,
-            status: status(item, view.at()),
-            owner: given(&item.owner),
-            owner_name: view.owner_name(&item.owner),
-            due: time(item.due),
-            total,
-            done,
-        }
+pub(crate) fn action_work(view: &View<'_>, item: &WorkItem) -> ActionWork {
+    let (done, total) = item.tally();
+    ActionWork {
+        id: item.number,
+        status: status(item, view.at()),
+        owner: given(&item.owner),
+        owner_name: view.owner_name(&item.owner),
+        due: time(item.due),
+        total,
+        done,
     }
-}
-
-/// A note on a work item.
-#[derive(Debug, Serialize, ToSchema)]
-struct WorkNote {
-    /// Time.
-    at: String,
-    /// Author.
-    by: String,
-    /// Text.
-    text: String,
 }
 
 fn status(item: &WorkItem, now: Timestamp) -> &'static str {
@@ -140,57 +48,51 @@ fn status(item: &WorkItem, now: Timestamp) -> &'static str {
     }
 }
 
-impl WorkView {
-    fn of(view: &View<'_>, item: Cow<'_, WorkItem>) -> Self {
-        let now = view.at();
-        let ((done, total), task) = (item.tally(), &item.task);
-        Self {
-            id: item.number,
-            title: item.title.clone(),
-            kind: if task.subject.starts_with(SELECTION_PREFIX) {
-                "selection"
-            } else {
-                task.origin.as_str()
-            },
-            subject: task.subject.clone(),
-            sites: task.sites.iter().map(ToString::to_string).collect(),
-            open_sites: item
-                .units
-                .iter()
-                .filter(|unit| unit.progress == Progress::Open)
-                .filter_map(|unit| unit.site.as_ref())
-                .map(ToString::to_string)
-                .collect(),
-            severity: task.severity.as_str(),
-            urgency: None,
-            task: item.closed_at.is_none().then(|| task.clone()),
-            status: status(&item, now),
-            owner: given(&item.owner),
-            owner_name: view.owner_name(&item.owner),
-            due: time(item.due),
-            ticket: given(&item.ticket),
-            ticket_url: given(&item.ticket_url),
-            tickets: view.tickets(Subject::Work(item.number)),
-            fixed_version: given(&task.fixed_version),
-            total,
-            done,
-            confirmed: item.count(Progress::Fixed),
-            deferred: item.count(Progress::Deferred),
-            untracked: item.untracked,
-            notes: item
-                .notes
-                .iter()
-                .map(|one| WorkNote {
-                    at: time(one.at),
-                    by: one.by.clone(),
-                    text: one.text.clone(),
-                })
-                .collect(),
-            created_at: time(item.created.0),
-            created_by: item.created.1.clone(),
-            closed_at: time_of(item.closed_at),
-            read_only: matches!(item, Cow::Owned(_)),
-        }
+fn work_view(view: &View<'_>, item: Cow<'_, WorkItem>) -> WorkView {
+    let now = view.at();
+    let ((done, total), task) = (item.tally(), &item.task);
+    WorkView {
+        id: item.number,
+        title: item.title.clone(),
+        kind: if task.subject.starts_with(SELECTION_PREFIX) {
+            "selection"
+        } else {
+            task.origin.as_str()
+        },
+        subject: task.subject.clone(),
+        sites: task.sites.iter().map(ToString::to_string).collect(),
+        open_sites: item
+            .units
+            .iter()
+            .filter(|unit| unit.progress == Progress::Open)
+            .filter_map(|unit| unit.site.as_ref())
+            .map(ToString::to_string)
+            .collect(),
+        severity: task.severity.as_str(),
+        urgency: None,
+        task: item.closed_at.is_none().then(|| task.clone()),
+        status: status(&item, now),
+        owner: given(&item.owner),
+        owner_name: view.owner_name(&item.owner),
+        due: time(item.due),
+        ticket: given(&item.ticket),
+        ticket_url: given(&item.ticket_url),
+        tickets: view.tickets(Subject::Work(item.number)),
+        fixed_version: given(&task.fixed_version),
+        total,
+        done,
+        confirmed: item.count(Progress::Fixed),
+        deferred: item.count(Progress::Deferred),
+        untracked: item.untracked,
+        notes: item
+            .notes
+            .iter()
+            .map(|one| WorkNote { at: time(one.at), by: one.by.clone(), text: one.text.clone() })
+            .collect(),
+        created_at: time(item.created.0),
+        created_by: item.created.1.clone(),
+        closed_at: time_of(item.closed_at),
+        read_only: matches!(item, Cow::Owned(_)),
     }
 }
 
@@ -213,7 +115,7 @@ async fn find(api: &Api, asked: &Asked, number: u64) -> Result<WorkView, Problem
     let mut item = {
         let view = api.view(asked);
         let item = view.work_item(number).ok_or_else(|| Problem::no_such("work item", number))?;
-        WorkView::of(&view, item)
+        work_view(&view, item)
     };
     add_urgencies(api, asked, std::slice::from_mut(&mut item)).await?;
     Ok(item)
@@ -290,7 +192,7 @@ async fn page_of(api: &Api, request: &ListRequest) -> Result<Taken<WorkView>, Pr
             });
             WorkView {
                 read_only: matches!(item, Cow::Owned(_)),
-                ..WorkView::of(&view, Cow::Borrowed(&here))
+                ..work_view(&view, Cow::Borrowed(&here))
             }
         },
     )

@@ -3,8 +3,8 @@
 use wardmesh_domain::state::detection::sinks::Topic;
 use wardmesh_domain::state::detection::views::{Listing, SavedView, Schedule, Settings};
 use wardmesh_inventory::utilisation::{Calendar, DAYS};
+use wardmesh_model::work::views::{NewView, ViewView, WorkSink};
 
-use crate::http::choices::Listings;
 use crate::query::lists::{ListQuery, Want, from_stored, may_list_people};
 use crate::query::parameters::StoredQuery;
 use crate::query::work::saved_views::deliver;
@@ -21,84 +21,28 @@ operations! {
     DELETE "/api/v1/views/{name}" => remove: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// The settings of a view.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewView {
-    /// What it shows.
-    #[schema(value_type = Listings, inline)]
-    list: String,
-    /// The list's filters, `sort` and `columns`, as a URL's query.
-    #[serde(default)]
-    query: String,
-    /// Show it to other users. Each sees only the rows of their own sites.
-    #[serde(default)]
-    shared: bool,
-    /// A sink with the topic `views`, for `every` and `notify`.
-    sink: Option<String>,
-    /// Send it every `day`, or on a weekday such as `monday`.
-    every: Option<String>,
-    /// Hour of the delivery. Defaults to 7.
-    hour: Option<u8>,
-    /// IANA time zone of that hour. Defaults to UTC.
-    tz: Option<String>,
-    /// Notify when a device enters the view.
-    #[serde(default)]
-    notify: bool,
-}
-
-/// A saved view.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = SavedView)]
-struct ViewView {
-    /// Unique name.
-    name: String,
-    /// `devices`, `findings` or `report`.
-    list: &'static str,
-    /// Filters, order and columns.
-    query: String,
-    /// Who saved it.
-    owner: String,
-    /// Whether other users see it.
-    shared: bool,
-    /// Whether the caller may remove it. Deliveries are shown only then.
-    editable: bool,
-    /// The sink of its deliveries.
-    sink: Option<String>,
-    /// Its schedule, such as `Mon 07:00 Europe/Berlin`.
-    schedule: Option<String>,
-    /// Whether it notifies when a device enters it.
-    notify: bool,
-    /// Time of the latest scheduled delivery.
-    sent_at: Option<String>,
-    /// Why it is not being delivered.
-    error: Option<String>,
-}
-
-impl ViewView {
-    fn of(view: &View<'_>, saved: &SavedView) -> Self {
-        let (settings, own) = (&saved.settings, view.manages(saved).then_some(saved));
-        let schedule = own.and(settings.schedule.as_ref());
-        Self {
-            name: settings.name.clone(),
-            list: settings.listing.as_str(),
-            query: from_stored(settings.listing, &settings.query),
-            owner: saved.owner.clone(),
-            shared: settings.is_shared,
-            editable: own.is_some(),
-            sink: own.and(settings.sink.clone()),
-            schedule: schedule.map(|one| {
-                format!(
-                    "{} {:02}:00 {}",
-                    one.weekday.map_or("Daily", |day| DAYS[usize::from(day) % 7]),
-                    one.hour,
-                    one.zone
-                )
-            }),
-            notify: own.is_some() && settings.notifies,
-            sent_at: time_of(own.and_then(|own| Some(own.runs.sent.as_ref()?.0))),
-            error: own.and_then(|own| own.runs.failure.clone()),
-        }
+fn view_view(view: &View<'_>, saved: &SavedView) -> ViewView {
+    let (settings, own) = (&saved.settings, view.manages(saved).then_some(saved));
+    let schedule = own.and(settings.schedule.as_ref());
+    ViewView {
+        name: settings.name.clone(),
+        list: settings.listing.as_str(),
+        query: from_stored(settings.listing, &settings.query),
+        owner: saved.owner.clone(),
+        shared: settings.is_shared,
+        editable: own.is_some(),
+        sink: own.and(settings.sink.clone()),
+        schedule: schedule.map(|one| {
+            format!(
+                "{} {:02}:00 {}",
+                one.weekday.map_or("Daily", |day| DAYS[usize::from(day) % 7]),
+                one.hour,
+                one.zone
+            )
+        }),
+        notify: own.is_some() && settings.notifies,
+        sent_at: time_of(own.and_then(|own| Some(own.runs.sent.as_ref()?.0))),
+        error: own.and_then(|own| own.runs.failure.clone()),
     }
 }
 
@@ -106,7 +50,7 @@ fn find(api: &Api, asked: &Asked, name: &str) -> Result<ViewView, Problem> {
     let view = api.view(asked);
     let saved = view.saved_views().find(|one| one.settings.name == name);
     saved
-        .map(|saved| ViewView::of(&view, saved))
+        .map(|saved| view_view(&view, saved))
         .ok_or_else(|| Problem::no_such("view", format!("{name:.80}")))
 }
 
@@ -229,20 +173,8 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         &view,
         view.saved_views(),
         |one| one.settings.name.clone().into_bytes(),
-        |one| ViewView::of(&view, one),
+        |one| view_view(&view, one),
     )
-}
-
-/// A sink that carries work items or views.
-#[derive(Debug, Serialize, ToSchema)]
-struct WorkSink {
-    /// Its name.
-    name: String,
-    /// Its type, such as `email`.
-    #[serde(rename = "type")]
-    kind: &'static str,
-    /// Which of the topics `work`, `views` and `assignments` it has.
-    topics: Vec<&'static str>,
 }
 
 /// List the sinks that carry work items or views

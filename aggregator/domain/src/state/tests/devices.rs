@@ -9,7 +9,6 @@ use crate::state::inventory::evidence::Field;
 
 const PUMP: &str = "00:03:b1:00:00:01";
 
-
 /// Looked up again by the whole name, of which the registry keeps a part.
 #[test]
 fn a_long_interface_name_is_found_again() {

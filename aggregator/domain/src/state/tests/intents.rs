@@ -38,7 +38,6 @@ fn pump() -> (Fleet, Feed, [DeviceId; 2]) {
     (fleet, feed, ids)
 }
 
-
 #[test]
 fn an_event_cannot_speak_for_people() {
     let (mut fleet, mut feed, _) = pump();

@@ -3,12 +3,12 @@
 use wardmesh_common::id::TenantId;
 use wardmesh_domain::documents::MissingFactorClaims;
 use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_model::system::faults::Fault;
 
 use super::{LATEST, REPORTED_FOR};
 use crate::access::oidc::{SecondFactor, Stated};
 use crate::access::principal::Principal;
 use crate::access::stored;
-use crate::system::faults::Fault;
 use crate::{Error, QueryApi};
 
 const MANUAL: &str = "docs/administer/access.md#oidc";

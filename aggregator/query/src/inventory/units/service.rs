@@ -1,107 +1,69 @@
 //! Shows and sets the service state of a device or listed unit.
 
-use serde::{Deserialize, Serialize};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::ServiceStatement;
 use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::resources::documents::Change;
 use wardmesh_inventory::cmms::service::{self, Absence, Author, IN_SERVICE, OUT_OF_SERVICE};
+use wardmesh_model::inventory::units::{NewServiceState, OutOfService, ServiceState};
 
 use super::AnyDevice;
 use crate::format::{deadline, time, time_of};
 use crate::propose::label;
 use crate::requester::Requester;
-use crate::{Error, QueryApi, ToSchema};
+use crate::{Error, QueryApi};
 
-/// Whether a device is in service.
-#[derive(Debug, Hash, Serialize, ToSchema)]
-pub struct ServiceState {
-    /// `in-service` or `out-of-service`.
-    service_state: &'static str,
-    /// The present or coming time out of service, if any.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    out_of_service: Option<OutOfService>,
-}
-
-/// A time out of service.
-#[derive(Debug, Hash, Serialize, ToSchema)]
-struct OutOfService {
-    /// A person's reason, or the status in an equipment list.
-    reason: String,
-    /// Start time.
-    from: String,
-    /// End time, if one is set.
-    until: Option<String>,
-    /// `list` or `person`.
-    source: &'static str,
-}
-
-impl ServiceState {
-    pub fn of(absence: Option<Absence<'_>>) -> Self {
-        Self {
-            service_state: if absence.is_some_and(|one| one.has_begun) {
-                OUT_OF_SERVICE
-            } else {
-                IN_SERVICE
-            },
-            out_of_service: absence.map(|one| OutOfService {
-                reason: one.reason.to_owned(),
-                from: time(one.from),
-                until: time_of(one.until),
-                source: if one.author == Author::List { "list" } else { "person" },
-            }),
-        }
+pub fn service_state_of(absence: Option<Absence<'_>>) -> ServiceState {
+    ServiceState {
+        service_state: if absence.is_some_and(|one| one.has_begun) {
+            OUT_OF_SERVICE
+        } else {
+            IN_SERVICE
+        },
+        out_of_service: absence.map(|one| OutOfService {
+            reason: one.reason.to_owned(),
+            from: time(one.from),
+            until: time_of(one.until),
+            source: if one.author == Author::List { "list" } else { "person" },
+        }),
     }
 }
 
-/// A new service state.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewServiceState {
-    /// `in-service` or `out-of-service`.
-    state: String,
-    /// One line of up to 128 bytes. Required for `out-of-service`.
-    reason: Option<String>,
-    /// The first day in UTC, an RFC 3339 time or a span such as `14d`. Defaults to now.
-    from: Option<String>,
-    /// The last day, in the same forms. Without it, the state lasts until the device returns.
-    until: Option<String>,
-}
-
-impl NewServiceState {
-    fn read(&self, reason: &str, now: Timestamp) -> Result<ServiceStatement, Error> {
-        let date = |member, text: &str| {
-            deadline(text, now).ok_or_else(|| {
-                Error::field(
-                    member,
-                    format!("'{text:.80}' is not a date such as 2027-01-31 or a span such as 14d"),
-                )
-            })
-        };
-        let start = |text: &str| {
-            format!("{}T00:00:00Z", text.trim()).parse().or_else(|_| date("/from", text))
-        };
-        let new = ServiceStatement {
-            at: now,
-            reason: (self.state == OUT_OF_SERVICE).then(|| reason.to_owned()),
-            from: self.from.as_deref().map(start).transpose()?,
-            until: self.until.as_deref().map(|text| date("/until", text)).transpose()?,
-        };
-        match self.state.as_str() {
-            IN_SERVICE if new.from.or(new.until).is_some() => {
-                Err(Error::field("/state", "in-service takes no dates"))
-            }
-            OUT_OF_SERVICE if reason.is_empty() => {
-                Err(Error::field("/reason", "is required for out-of-service"))
-            }
-            OUT_OF_SERVICE
-                if new.until.is_some_and(|until| until <= now || Some(until) <= new.from) =>
-            {
-                Err(Error::field("/until", "must be in the future, and after 'from'"))
-            }
-            IN_SERVICE | OUT_OF_SERVICE => Ok(new),
-            _ => Err(Error::field("/state", "must be in-service or out-of-service")),
+fn read_new_service_state(
+    request: &NewServiceState,
+    reason: &str,
+    now: Timestamp,
+) -> Result<ServiceStatement, Error> {
+    let date = |member, text: &str| {
+        deadline(text, now).ok_or_else(|| {
+            Error::field(
+                member,
+                format!("'{text:.80}' is not a date such as 2027-01-31 or a span such as 14d"),
+            )
+        })
+    };
+    let start =
+        |text: &str| format!("{}T00:00:00Z", text.trim()).parse().or_else(|_| date("/from", text));
+    let new = ServiceStatement {
+        at: now,
+        reason: (request.state == OUT_OF_SERVICE).then(|| reason.to_owned()),
+        from: request.from.as_deref().map(start).transpose()?,
+        until: request.until.as_deref().map(|text| date("/until", text)).transpose()?,
+    };
+    match request.state.as_str() {
+        IN_SERVICE if new.from.or(new.until).is_some() => {
+            Err(Error::field("/state", "in-service takes no dates"))
         }
+        OUT_OF_SERVICE if reason.is_empty() => {
+            Err(Error::field("/reason", "is required for out-of-service"))
+        }
+        OUT_OF_SERVICE
+            if new.until.is_some_and(|until| until <= now || Some(until) <= new.from) =>
+        {
+            Err(Error::field("/until", "must be in the future, and after 'from'"))
+        }
+        IN_SERVICE | OUT_OF_SERVICE => Ok(new),
+        _ => Err(Error::field("/state", "must be in-service or out-of-service")),
     }
 }
 
@@ -114,7 +76,7 @@ impl QueryApi {
         new: &NewServiceState,
     ) -> Result<u64, Error> {
         let reason = label("/reason", new.reason.as_deref())?;
-        let mut statement = new.read(&reason, self.view(asked).at())?;
+        let mut statement = read_new_service_state(new, &reason, self.view(asked).at())?;
         statement.at = self.units(asked).await?.service.next_time(statement.at);
         let dates = [("from", statement.from), ("until", statement.until)]
             .map(|(name, at)| at.map(|at| format!(" {name} {}", time(at))).unwrap_or_default());

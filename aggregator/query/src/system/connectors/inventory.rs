@@ -13,6 +13,7 @@ use wardmesh_inventory::classify::{Category, Knowledge};
 use wardmesh_inventory::cmms::import::list_name;
 use wardmesh_inventory::scanner_exports::Format;
 use wardmesh_inventory::summary::{display_name, primary_ip};
+use wardmesh_model::inventory::equipment_import::ImportView;
 use wardmesh_vulnerabilities::exposures::Catalogue;
 use wardmesh_vulnerabilities::risk::level;
 
@@ -20,9 +21,10 @@ use super::{NAMED_MAX, Sync, cause};
 use crate::access::principal::Principal;
 use crate::backend::Consistency;
 use crate::format::time;
-use crate::inventory::equipment_import::{self, ImportView, Removals, Request};
+use crate::inventory::equipment_import::{self, Removals, Request};
 use crate::inventory::networks;
 use crate::long_reads::visible_devices;
+use crate::system::connectors::name_in_result;
 use crate::table::choices;
 use crate::vulnerabilities::scan_import;
 use crate::{QueryApi, aside};
@@ -91,8 +93,8 @@ impl Sync {
             (list.added, list.updated, list.unchanged, list.removed);
         (result.kept, result.matched, result.refused) =
             (list.kept.len(), list.matched, list.refused);
-        result.name("remove entry", list.removed_entries.iter());
-        result.name("keep missing entry", list.kept.iter());
+        name_in_result(result, "remove entry", list.removed_entries.iter());
+        name_in_result(result, "keep missing entry", list.kept.iter());
         result.remarked = list.remarked;
         let errors = list.rows.iter().map(|row| (row.line, &row.errors));
         let doubts = list.rows.iter().map(|row| (row.line, &row.remarks));
@@ -139,7 +141,8 @@ impl Sync {
             }
         }
         self.result.networks_updated = change.set.len() - self.result.networks_added;
-        self.result.name(
+        name_in_result(
+            &mut self.result,
             "set network",
             change.set.iter().map(|one| format!("{} at {}", one.prefix, one.site)),
         );
@@ -205,8 +208,12 @@ impl Sync {
                 plan.writes(&observed, &matched, |id| self.api.view(&self.requester).whole_of(id));
             (self.result.written_back, self.result.staged) =
                 (writes.updated.len(), writes.staged.len());
-            self.result.name("write back to", writes.updated.iter().map(|(name, _)| name));
-            self.result.name("stage", writes.staged.iter().map(|(name, _)| name));
+            name_in_result(
+                &mut self.result,
+                "write back to",
+                writes.updated.iter().map(|(name, _)| name),
+            );
+            name_in_result(&mut self.result, "stage", writes.staged.iter().map(|(name, _)| name));
             if !self.is_preview {
                 // The end of the leader's term drops this future, and with it the last strong reference.
                 let alive = Arc::new(());

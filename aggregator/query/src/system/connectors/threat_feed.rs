@@ -22,13 +22,15 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::connectors::{Connector, Source};
 use wardmesh_domain::state::resources::documents::Change;
 use wardmesh_inventory::keys::key_of;
+use wardmesh_model::system::connectors::Offer;
 
-use super::{NAMED_MAX, Offer, Sync, cause};
+use super::{NAMED_MAX, Sync, cause};
 use crate::access::principal::Principal;
 use crate::consistency::WAIT_DEFAULT;
 use crate::detection::hunts::Runner;
 use crate::propose::decided;
 use crate::requester::Requester;
+use crate::system::connectors::name_in_result;
 use crate::view::View;
 use crate::{Error, QueryApi, aside};
 
@@ -281,8 +283,8 @@ impl Sync {
         self.result.updated = changed.len() - self.result.added;
         self.result.unchanged = lines.len() - changed.len();
         self.result.removed = known.len();
-        self.result.name("hunt for", changed.iter().map(|line| indicator_of(line)));
-        self.result.name("stop matching", known.keys());
+        name_in_result(&mut self.result, "hunt for", changed.iter().map(|line| indicator_of(line)));
+        name_in_result(&mut self.result, "stop matching", known.keys());
         (changed, known.into_keys().map(str::to_owned).collect())
     }
 

@@ -22,6 +22,7 @@ use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 use super::{NAMED_MAX, Sync, cause};
 use crate::access::principal::Principal;
 use crate::requester::Requester;
+use crate::system::connectors::name_in_result;
 use crate::work::tickets::{
     ATTEMPTS_MAX, News, SELECTED_MAX, Subject, filters, marker, selection, system_of,
 };
@@ -94,7 +95,7 @@ impl Sync {
             );
             self.result.tickets_made = new.len();
             self.result.tickets_read = turns.len() - new.len();
-            self.result.name("make a ticket for", new.iter());
+            name_in_result(&mut self.result, "make a ticket for", new.iter());
             return Ok(());
         }
         // An attempt must not carry a time from before an outage.

@@ -2,8 +2,8 @@
 
 use wardmesh_connectors::sinks::health::overflow_warning;
 use wardmesh_domain::state::detection::sinks::{Sink, Topic};
+use wardmesh_model::system::faults::Fault;
 
-use super::Fault;
 use crate::view::View;
 
 impl View<'_> {

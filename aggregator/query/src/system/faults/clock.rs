@@ -7,8 +7,8 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::calendar::{NOTABLE_STEP, Times};
 use wardmesh_domain::state::sensing::sensors::Sensor;
 use wardmesh_domain::state::{Feature, Stored};
+use wardmesh_model::system::faults::Fault;
 
-use super::Fault;
 use crate::QueryApi;
 
 /// The cluster follows a step within seconds, so a larger difference means that it will not.

@@ -6,8 +6,8 @@ use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::alerts::{Alert, AlertKey, Alerts};
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::intents::Intent;
+use wardmesh_model::system::faults::Fault;
 
-use super::Fault;
 use crate::access::principal::Principal;
 use crate::view::View;
 use crate::{Error, QueryApi, aside};

@@ -1,8 +1,8 @@
 //! Whether data is whole: no spool has lost events, and no import was cut off.
 
 use wardmesh_domain::state::inventory::cmms::List;
+use wardmesh_model::system::faults::Fault;
 
-use super::Fault;
 use crate::view::View;
 
 pub(super) fn faults(view: &View<'_>) -> Vec<Fault> {

@@ -9,8 +9,8 @@ use wardmesh_detection::behaviours::history_needed;
 use wardmesh_domain::state::sensing::sensors::Sensor;
 use wardmesh_domain::state::sensing::sites::Site;
 use wardmesh_inventory::summary::display_name;
+use wardmesh_model::system::faults::Fault;
 
-use super::Fault;
 use crate::QueryApi;
 use crate::view::View;
 

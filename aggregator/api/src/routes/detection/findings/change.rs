@@ -6,11 +6,11 @@ use wardmesh_domain::state::command::{Action, UpdateFinding};
 use wardmesh_domain::state::detection::findings::{
     ASSIGNEE_LENGTH_MAX, NOTE_LENGTH_MAX, Status, Triage,
 };
+use wardmesh_model::choices::FindingStatuses;
+use wardmesh_model::detection::findings::{FindingChange, FindingView};
 
-use super::view::FindingView;
 use super::{find, read_id};
-use crate::http::body::{Change, given};
-use crate::http::choices::{FindingStatuses, not_among};
+use crate::http::choices::not_among;
 use crate::http::conditional::expected;
 use crate::http::problem::ProblemBody;
 use crate::query::propose::text;
@@ -18,25 +18,6 @@ use crate::routes::prelude::*;
 
 operations! {
     PATCH "/api/v1/findings/{id}" => change: JUDGE, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// A finding update as a JSON merge patch (RFC 7396): omitted fields are unchanged and `null`
-/// clears the assignee or note.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct FindingChange {
-    /// Triage status: `open`, `ack`, `in_progress`, `suppressed` or `resolved`.
-    #[serde(default)]
-    #[schema(value_type = Option<FindingStatuses>, inline)]
-    pub(super) status: Option<String>,
-    /// Assignee, at most 128 bytes.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>, example = "biomed on call")]
-    pub(super) assignee: Change<String>,
-    /// A note to add to the thread, at most 2,000 bytes. Do not include patient names.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>, example = "The pump was moved to ward 7 on purpose.")]
-    pub(super) note: Change<String>,
 }
 
 /// Update a finding's status, assignee or note
@@ -67,7 +48,7 @@ async fn change(
 ) -> Reply {
     let id = read_id(&id)?;
     let expected = expected(&headers)?;
-    let Triage { status, assignee, note, .. } = change.read(vec![id])?;
+    let Triage { status, assignee, note, .. } = read_finding_change(change, vec![id])?;
     check_ownership(&api, &asked, &[id]).await?;
     let (tenant, by) = (asked.principal.tenant.clone(), asked.principal.name.clone());
     let update = UpdateFinding { tenant, finding: id, expected, status, assignee, note, by };
@@ -79,20 +60,21 @@ async fn change(
     Ok(applied_at(index, tag.on(Json(view).into_response(), &HeaderMap::new())))
 }
 
-impl FindingChange {
-    pub(super) fn read(self, findings: Vec<FindingId>) -> Result<Triage, Problem> {
-        let Self { status, assignee, note } = self;
-        if status.is_none() && assignee.is_none() && note.is_none() {
-            let detail = "At least one of 'status', 'assignee' or 'note' is required.";
-            return Err(Problem::new(&kinds::INVALID_BODY, detail));
-        }
-        Ok(Triage {
-            findings,
-            status: status.as_deref().map(read_status).transpose()?,
-            assignee: text("/assignee", assignee, ASSIGNEE_LENGTH_MAX)?,
-            note: text("/note", note, NOTE_LENGTH_MAX)?,
-        })
+pub(super) fn read_finding_change(
+    request: FindingChange,
+    findings: Vec<FindingId>,
+) -> Result<Triage, Problem> {
+    let FindingChange { status, assignee, note } = request;
+    if status.is_none() && assignee.is_none() && note.is_none() {
+        let detail = "At least one of 'status', 'assignee' or 'note' is required.";
+        return Err(Problem::new(&kinds::INVALID_BODY, detail));
     }
+    Ok(Triage {
+        findings,
+        status: status.as_deref().map(read_status).transpose()?,
+        assignee: text("/assignee", assignee, ASSIGNEE_LENGTH_MAX)?,
+        note: text("/note", note, NOTE_LENGTH_MAX)?,
+    })
 }
 
 /// Fails for the first finding that the caller cannot triage.

@@ -2,26 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::http::choices::{FindingStatuses, Rules, Severities, Verdicts};
+use wardmesh_model::choices::{FindingStatuses, Rules, Severities, Verdicts};
+use wardmesh_model::detection::findings::FindingCounts;
+
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/findings/counts" => counts: SEE, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// Counts of the findings that pass the filters.
-#[derive(Default, Serialize, ToSchema)]
-struct FindingCounts {
-    /// Number of findings.
-    total: u64,
-    /// Number of findings of each severity.
-    by_severity: BTreeMap<String, u64>,
-    /// Number of findings at each site. A cross-site finding counts at each of its sites.
-    by_site: BTreeMap<String, u64>,
-    /// Median seconds from the raising of a finding to a person's first change of its status.
-    median_seconds_to_acknowledge: Option<u64>,
-    /// Median seconds from the raising of a finding to its resolution by a person.
-    median_seconds_to_resolve: Option<u64>,
 }
 
 /// Count findings by severity and site

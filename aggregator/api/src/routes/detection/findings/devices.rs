@@ -2,33 +2,15 @@
 
 use wardmesh_detection::findings::Host;
 use wardmesh_domain::state::detection::finding_devices::Role;
+use wardmesh_model::detection::findings::FindingDevice;
 
 use super::read_id;
+use super::view::finding_host;
 use crate::http::choices::FindingRoles;
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/findings/{id}/devices" => list: SEE, Sites, Page, Seconds, List, Bearer;
-}
-
-/// A device of a finding.
-#[derive(Debug, Serialize, ToSchema)]
-pub(super) struct FindingDevice {
-    #[serde(flatten)]
-    #[schema(value_type = super::view::FindingHost)]
-    host: Host,
-    /// `affected`, or `reached` by the finding's source.
-    role: &'static str,
-    /// `acting` for the source of the finding or of one of its parts, `reached` for a target, or else `affected`.
-    part: &'static str,
-    /// Whether a reached device is known to have answered.
-    answered: bool,
-    /// The device's latest observation, such as a protocol and port.
-    detail: Option<String>,
-    /// Time of the device's first occurrence.
-    first_seen: String,
-    /// Time of its latest occurrence.
-    last_seen: String,
 }
 
 /// List the devices of a finding
@@ -59,7 +41,7 @@ async fn list(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
             rows,
             |(key, ..)| key.clone(),
             |(_, id, device, member)| FindingDevice {
-                host: state.attached_host(device),
+                host: finding_host(state.attached_host(device)),
                 role: member.role.as_str(),
                 part: ends.get(id).copied().unwrap_or(member.role.as_str()),
                 answered: member.answered,

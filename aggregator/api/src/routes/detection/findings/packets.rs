@@ -6,6 +6,7 @@ use std::time::Duration;
 use wardmesh_common::rule::RuleName;
 use wardmesh_detection::findings::began;
 use wardmesh_domain::state::detection::findings::Finding;
+use wardmesh_model::detection::findings::{FindingConnection, FindingPackets};
 
 use crate::query::inventory::connections::{Connection, Search};
 use crate::routes::detection::settings::packet_link::fill;
@@ -18,35 +19,6 @@ const PAGES_MAX: usize = 8;
 
 /// A connection may begin before the evidence in it, and clocks differ.
 const MARGIN: Duration = Duration::from_mins(2);
-
-/// A connection behind a finding.
-#[derive(Debug, Serialize, ToSchema)]
-struct FindingConnection {
-    /// Community ID, version 1 with seed 0.
-    community_id: String,
-    /// The client's address and port.
-    client: String,
-    /// The server's address and port.
-    server: String,
-    /// Time of the first packet.
-    start: String,
-    /// Link into the site's packet store.
-    packet_link: Option<String>,
-}
-
-/// Only in the answer for one finding, and only for a finding with one source.
-#[derive(Debug, Default, Serialize, ToSchema)]
-pub(super) struct FindingPackets {
-    /// Community ID of the first connection.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    community_id: Option<String>,
-    /// Link into the site's packet store.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    packet_link: Option<String>,
-    /// The first 10 connections that this node's event archive holds.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    connections: Vec<FindingConnection>,
-}
 
 fn link(
     template: Option<&str>,
@@ -61,63 +33,50 @@ fn link(
     fill(template?, [id, source, destination, port.map(|port| port.to_string()), start, end])
 }
 
-impl FindingPackets {
-    pub(super) async fn of(api: &Api, asked: &Asked, finding: &Finding) -> Self {
-        let ([site], false) = (finding.own_sites(), finding.rule == RuleName::Campaign) else {
-            return Self::default();
-        };
-        let (facts, template) = {
-            let state = api.view(asked);
-            (state.finding_traffic(finding), state.packet_link(site).map(str::to_owned))
-        };
-        let Some(source) = facts.source.filter(|source| source.ip.is_some()) else {
-            return Self::default();
-        };
-        let (peer, template, mut found) =
-            (facts.peer.and_then(|peer| peer.ip), template.as_deref(), Vec::<Connection>::new());
-        let collect = |at: &SiteId, one: Connection| {
-            let is_meant = at == site
-                && Some(one.client.0) == source.ip
-                && peer.is_none_or(|peer| peer == one.server.0)
-                && (facts.ports.contains(&one.server.1)
-                    || facts.ports.is_empty() && peer.is_some());
-            if is_meant
-                && !found
-                    .iter()
-                    .any(|known| (known.client, known.server) == (one.client, one.server))
-            {
-                found.push(one);
-            }
-            found.len() < CONNECTIONS_MAX
-        };
-        let span = [began(finding), finding.last_seen];
-        let search = Search {
-            client: source.device,
-            since: span[0].minus(MARGIN),
-            until: span[1].plus(MARGIN),
-        };
-        api.connections(&asked.principal, search, PAGES_MAX, collect).await;
-        let view = |one: &Connection| FindingConnection {
-            community_id: one.community_id(),
-            client: std::net::SocketAddr::from(one.client).to_string(),
-            server: std::net::SocketAddr::from(one.server).to_string(),
-            start: time(one.start),
-            packet_link: link(
-                template,
-                Some(one.community_id()),
-                [Some(one.client.0), Some(one.server.0)],
-                Some(one.server.1),
-                [one.start, one.end],
-            ),
-        };
-        let community_id = found.first().map(Connection::community_id);
-        let packet_link = link(
+pub(super) async fn finding_packets(api: &Api, asked: &Asked, finding: &Finding) -> FindingPackets {
+    let ([site], false) = (finding.own_sites(), finding.rule == RuleName::Campaign) else {
+        return FindingPackets::default();
+    };
+    let (facts, template) = {
+        let state = api.view(asked);
+        (state.finding_traffic(finding), state.packet_link(site).map(str::to_owned))
+    };
+    let Some(source) = facts.source.filter(|source| source.ip.is_some()) else {
+        return FindingPackets::default();
+    };
+    let (peer, template, mut found) =
+        (facts.peer.and_then(|peer| peer.ip), template.as_deref(), Vec::<Connection>::new());
+    let collect = |at: &SiteId, one: Connection| {
+        let is_meant = at == site
+            && Some(one.client.0) == source.ip
+            && peer.is_none_or(|peer| peer == one.server.0)
+            && (facts.ports.contains(&one.server.1) || facts.ports.is_empty() && peer.is_some());
+        if is_meant
+            && !found.iter().any(|known| (known.client, known.server) == (one.client, one.server))
+        {
+            found.push(one);
+        }
+        found.len() < CONNECTIONS_MAX
+    };
+    let span = [began(finding), finding.last_seen];
+    let search =
+        Search { client: source.device, since: span[0].minus(MARGIN), until: span[1].plus(MARGIN) };
+    api.connections(&asked.principal, search, PAGES_MAX, collect).await;
+    let view = |one: &Connection| FindingConnection {
+        community_id: one.community_id(),
+        client: std::net::SocketAddr::from(one.client).to_string(),
+        server: std::net::SocketAddr::from(one.server).to_string(),
+        start: time(one.start),
+        packet_link: link(
             template,
-            community_id.clone(),
-            [source.ip, peer],
-            facts.ports.first().copied(),
-            span,
-        );
-        Self { community_id, packet_link, connections: found.iter().map(view).collect() }
-    }
+            Some(one.community_id()),
+            [Some(one.client.0), Some(one.server.0)],
+            Some(one.server.1),
+            [one.start, one.end],
+        ),
+    };
+    let community_id = found.first().map(Connection::community_id);
+    let packet_link =
+        link(template, community_id.clone(), [source.ip, peer], facts.ports.first().copied(), span);
+    FindingPackets { community_id, packet_link, connections: found.iter().map(view).collect() }
 }

@@ -4,46 +4,16 @@ use wardmesh_common::id::FindingId;
 use wardmesh_domain::state::detection::findings::{Status, TRIAGE_MAX};
 use wardmesh_domain::state::detection::handling::Verdict;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_model::choices::Verdicts;
+use wardmesh_model::detection::findings::{BulkTriage, FindingChange, Triaged};
 
-use super::change::{FindingChange, check_ownership};
-use crate::http::body::{Change, given};
-use crate::http::choices::{FindingStatuses, Verdicts, not_among};
+use super::change::{check_ownership, read_finding_change};
+use crate::http::choices::not_among;
 use crate::query::propose::refused;
 use crate::routes::prelude::*;
 
 operations! {
     POST "/api/v1/findings/triage" => triage: JUDGE, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// A change to several findings. Omitted fields are unchanged.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct BulkTriage {
-    /// 1 to 1,000 finding IDs.
-    ids: Vec<String>,
-    /// Triage status.
-    #[serde(default)]
-    #[schema(value_type = Option<FindingStatuses>, inline)]
-    status: Option<String>,
-    /// Assignee, at most 128 bytes; `null` unassigns.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>)]
-    assignee: Change<String>,
-    /// A note to add to each, at most 2,000 bytes. Do not include patient names.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>)]
-    note: Change<String>,
-    /// The verdict, with the status `resolved`.
-    #[serde(default)]
-    #[schema(value_type = Option<Verdicts>, inline)]
-    verdict: Option<String>,
-}
-
-/// The result of a bulk triage.
-#[derive(Debug, Serialize, ToSchema)]
-pub(super) struct Triaged {
-    /// Number of named findings that were updated.
-    updated: usize,
 }
 
 /// Update several findings at once
@@ -64,7 +34,7 @@ async fn triage(api: Api, asked: Asked, Body(body): Body<BulkTriage>) -> Reply {
     let mut ids = ids.map_err(|cause| Problem::field("/ids", cause))?;
     ids.sort_unstable();
     ids.dedup();
-    let triage = FindingChange { status, assignee, note }.read(ids)?;
+    let triage = read_finding_change(FindingChange { status, assignee, note }, ids)?;
     check_ownership(&api, &asked, &triage.findings).await?;
     let updated = triage.findings.len();
     let intent = match verdict {

@@ -1,75 +1,34 @@
 //! The list of guides, and their cards for staff.
 
 use wardmesh_detection::guides::{self, cards};
+use wardmesh_model::choices::{Audiences, Rules};
+use wardmesh_model::detection::guides::{GuideCard, GuideCards, GuideSummary};
 
-use crate::http::choices::{Audiences, Rules};
 use crate::http::page::Paging;
 use crate::routes::prelude::*;
-use crate::routes::system::contacts::SiteContact;
+use crate::routes::system::contacts::contacts_at;
 
 operations! {
     GET "/api/v1/guides" => list: SEE, Sites, Page, Seconds, List, Bearer;
     GET "/api/v1/guides/{rule}/cards" => of_rule: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// The subject of a response guide.
-#[derive(Debug, Serialize, ToSchema)]
-struct GuideSummary {
-    /// Rule name, as in a finding's `rule` field.
-    rule: String,
-    /// `attack`, `device` or `platform`. Platform guides have no cards.
-    topic: &'static str,
-    /// Heading.
-    title: String,
-    /// The finding in plain language.
-    summary: String,
-    /// Possible impact on patient safety.
-    patient_safety: String,
-}
-
-impl GuideSummary {
-    fn of(rule: &str) -> Option<Self> {
-        let guide = guides::of(rule)?;
-        let (topic, title, summary) = match cards::of(rule) {
-            Some((topic, cards)) => (topic, cards.title.clone(), cards.summary.clone()),
-            None => {
-                let (first, rest) = rule.split_at_checked(1)?;
-                (cards::PLATFORM, first.to_uppercase() + &rest.replace('-', " "), guide.what)
-            }
-        };
-        Some(Self {
-            rule: rule.to_owned(),
-            topic,
-            title,
-            summary,
-            patient_safety: guide.patient_safety,
-        })
-    }
-}
-
-/// The short version of a guide for one staff group.
-#[derive(Debug, Serialize, ToSchema)]
-struct GuideCard {
-    /// Staff group.
-    #[schema(inline, value_type = Audiences)]
-    audience: &'static str,
-    /// First steps, in order.
-    steps: Vec<String>,
-    /// The mistake to avoid.
-    do_not: String,
-}
-
-/// A guide's cards with a site's contacts.
-#[derive(Debug, Serialize, ToSchema)]
-struct GuideCards {
-    #[serde(flatten)]
-    guide: GuideSummary,
-    /// One card for each selected staff group.
-    cards: Vec<GuideCard>,
-    /// The requested site, or the caller's only site.
-    site: Option<String>,
-    /// That site's contacts.
-    contacts: Vec<SiteContact>,
+fn guide_summary(rule: &str) -> Option<GuideSummary> {
+    let guide = guides::of(rule)?;
+    let (topic, title, summary) = match cards::of(rule) {
+        Some((topic, cards)) => (topic, cards.title.clone(), cards.summary.clone()),
+        None => {
+            let (first, rest) = rule.split_at_checked(1)?;
+            (cards::PLATFORM, first.to_uppercase() + &rest.replace('-', " "), guide.what)
+        }
+    };
+    Some(GuideSummary {
+        rule: rule.to_owned(),
+        topic,
+        title,
+        summary,
+        patient_safety: guide.patient_safety,
+    })
 }
 
 /// List response guides
@@ -82,7 +41,7 @@ async fn list(api: Api, asked: Asked) -> Reply {
     let taken = paging.take(
         guides::rules(),
         |rule| rule.as_bytes().to_vec(),
-        |rule| GuideSummary::of(rule),
+        |rule| guide_summary(rule),
     )?;
     let items: Vec<_> = taken.items.into_iter().flatten().collect();
     Ok(fresh.list(
@@ -107,7 +66,7 @@ async fn of_rule(api: Api, Path(rule): Path<String>, asked: Asked) -> Reply {
     let wanted = parameters.all_of("audience", &Audiences::words())?;
     let fresh = api.freshen(&asked, Consistency::Local).await?;
     let guide =
-        GuideSummary::of(&rule).ok_or_else(|| Problem::no_such("guide", format!("{rule:.80}")))?;
+        guide_summary(&rule).ok_or_else(|| Problem::no_such("guide", format!("{rule:.80}")))?;
     let cards = cards::of(&rule)
         .into_iter()
         .flat_map(|(_, cards)| cards.by_audience())
@@ -121,8 +80,7 @@ async fn of_rule(api: Api, Path(rule): Path<String>, asked: Asked) -> Reply {
     let view = api.view(&asked);
     let only_site = view.sites().next().filter(|_| view.sites().count() == 1);
     let site = parameters.one("site")?.or(only_site.map(|site| site.id.as_str()));
-    let contacts =
-        site.map(|site| SiteContact::at_site(&view, site)).transpose()?.unwrap_or_default();
+    let contacts = site.map(|site| contacts_at(&view, site)).transpose()?.unwrap_or_default();
     Ok(fresh
         .one(view.applied(), GuideCards { guide, cards, site: site.map(str::to_owned), contacts }))
 }

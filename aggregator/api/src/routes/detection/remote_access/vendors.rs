@@ -6,8 +6,10 @@ use ipnet::IpNet;
 use wardmesh_detection::remote_access::window::Window;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::resources::remote_access::{Vendor, VendorApproval, VendorKey};
+use wardmesh_model::choices::RemoteTools;
+use wardmesh_model::detection::remote_access::{NewRemoteVendor, VendorView};
 
-use crate::http::choices::{RemoteTools, not_among};
+use crate::http::choices::not_among;
 use crate::routes::prelude::*;
 
 /// Items in each list of a vendor.
@@ -22,72 +24,19 @@ operations! {
     DELETE "/api/v1/remote-access/vendors/{name}" => remove: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// The terms of a vendor's remote access. An empty list allows any value.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = RemoteVendor)]
-struct VendorView {
-    /// Vendor name, in lower case.
-    name: String,
-    /// Site ID; null for all sites.
-    site: Option<String>,
-    /// Approved source prefixes.
-    sources: Vec<String>,
-    /// Maintenance windows.
-    windows: Vec<String>,
-    /// Approved tools.
-    tools: Vec<String>,
-    /// Classes of the devices that the vendor may reach.
-    classes: Vec<String>,
-    /// Manufacturers of the devices that the vendor may reach.
-    manufacturers: Vec<String>,
-    /// The caller who set these terms.
-    approved_by: String,
-    /// Time when they were set.
-    approved_at: String,
-}
-
-impl VendorView {
-    fn of(approval: &VendorApproval) -> Self {
-        let Vendor { key, sources, windows, tools, classes, manufacturers } =
-            approval.vendor.clone();
-        Self {
-            name: key.name,
-            site: key.site.map(|site| site.to_string()),
-            sources: sources.iter().map(ToString::to_string).collect(),
-            windows,
-            tools,
-            classes,
-            manufacturers,
-            approved_by: approval.by.clone(),
-            approved_at: time(approval.since),
-        }
+fn vendor_view(approval: &VendorApproval) -> VendorView {
+    let Vendor { key, sources, windows, tools, classes, manufacturers } = approval.vendor.clone();
+    VendorView {
+        name: key.name,
+        site: key.site.map(|site| site.to_string()),
+        sources: sources.iter().map(ToString::to_string).collect(),
+        windows,
+        tools,
+        classes,
+        manufacturers,
+        approved_by: approval.by.clone(),
+        approved_at: time(approval.since),
     }
-}
-
-/// Terms to approve. An omitted list allows any value.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewRemoteVendor {
-    /// Site ID; omit it for all sites.
-    site: Option<String>,
-    /// Addresses or prefixes of the remote end; at least one.
-    sources: Vec<String>,
-    /// Such as `Tue 02:00-04:00` (UTC), `Tue 02:00-04:00 Europe/Berlin`, `Mon-Fri 22:00-06:00 +01:00`, or `START/END` in RFC 3339.
-    #[serde(default)]
-    windows: Vec<String>,
-    /// Approved tools.
-    #[serde(default)]
-    #[schema(inline, value_type = Vec<RemoteTools>)]
-    tools: Vec<String>,
-    /// Device classes.
-    #[serde(default)]
-    classes: Vec<String>,
-    /// Device manufacturers, by the first words of their names.
-    #[serde(default)]
-    manufacturers: Vec<String>,
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
 }
 
 fn text(text: &str) -> Result<&str, String> {
@@ -141,7 +90,7 @@ fn key(api: &Api, asked: &Asked, name: &str, site: Option<SiteId>) -> Result<Ven
 async fn list(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
     let current = view.vendor_approvals().filter(|one| one.until.is_none());
-    request.answer(&view, current, |one| one.index.to_be_bytes(), |one| VendorView::of(one))
+    request.answer(&view, current, |one| one.index.to_be_bytes(), |one| vendor_view(one))
 }
 
 /// Approve a vendor's remote access
@@ -191,7 +140,7 @@ async fn set(
     decided(receipt, "vendor", &name)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
     let stored =
-        api.view(&asked).vendor_approvals().find(|one| one.index == index).map(VendorView::of);
+        api.view(&asked).vendor_approvals().find(|one| one.index == index).map(vendor_view);
     Ok(applied_at(
         index,
         Json(stored.ok_or_else(|| Problem::no_such("vendor", name))?).into_response(),

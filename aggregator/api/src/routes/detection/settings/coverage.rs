@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use wardmesh_detection::behaviours::coverage::{RECENT, Seen, Sight};
+use wardmesh_model::detection::settings::BehaviourCoverage;
 use wardmesh_store::rollups::{Grain, Query};
 
 use crate::access::principal::Principal;
@@ -20,23 +21,6 @@ operations! {
 }
 
 type SeenBySite = BTreeMap<SiteId, Seen>;
-
-/// Whether one behaviour can be detected at one site.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub(super) struct BehaviourCoverage {
-    /// Site ID.
-    site: String,
-    /// The behaviour.
-    behaviour: &'static str,
-    /// The rule of its findings; empty for what no rule can see.
-    rule: &'static str,
-    /// Its ATT&CK tactics; empty for incidents.
-    tactic: &'static str,
-    /// `watched`, `learning` or `not_visible`.
-    state: &'static str,
-    /// Why it is not watched, or where it is.
-    reason: String,
-}
 
 /// Reads the week before each site's latest event.
 async fn scan(

@@ -2,6 +2,7 @@
 
 use wardmesh_common::id::FindingId;
 use wardmesh_domain::state::detection::expectations::{Expectation, is_expectable};
+use wardmesh_model::detection::settings::{ExpectationReason, ExpectedBehaviour};
 
 use crate::routes::prelude::*;
 
@@ -9,15 +10,6 @@ operations! {
     GET "/api/v1/detection/expected" => list: SEE, Sites, Page, Seconds, List, Bearer;
     POST "/api/v1/detection/expected/{id}/withdraw" => withdraw: JUDGE, Sites, Page, Seconds, Never, Bearer;
     POST "/api/v1/findings/{id}/expect" => expect: JUDGE, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// The reason for a decision about an expected behaviour.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct ExpectationReason {
-    /// Reason for the audit log. Marking a behaviour as expected requires one.
-    #[serde(default)]
-    reason: String,
 }
 
 /// Mark a finding's behaviour as expected
@@ -53,31 +45,6 @@ async fn expect(
         ("finding", id.to_string()),
     )
     .await
-}
-
-/// One source that may do something to one target.
-#[derive(Debug, Serialize, ToSchema)]
-pub(super) struct ExpectedBehaviour {
-    /// ID of the decision, which all targets of one finding share.
-    id: u64,
-    /// Site ID.
-    site: String,
-    /// Detection rule.
-    rule: String,
-    /// Device ID, address or VPN pool; empty for a rule without a source.
-    source: String,
-    /// Name of the source.
-    source_name: String,
-    /// Device ID, address, domain or service; empty for an act on a whole network.
-    target: String,
-    /// Name of the target.
-    target_name: String,
-    /// The user or token that decided.
-    by: String,
-    /// The reason given.
-    reason: String,
-    /// Time of the decision.
-    at: String,
 }
 
 fn key(row: &&Expectation) -> Vec<u8> {

@@ -2,6 +2,7 @@
 
 use url::Url;
 use url::form_urlencoded::byte_serialize;
+use wardmesh_model::detection::settings::NewPacketLink;
 
 use crate::routes::prelude::*;
 
@@ -44,23 +45,6 @@ fn check(template: &str) -> Result<(), String> {
         ),
         () => return Ok(()),
     })
-}
-
-/// A link template.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct NewPacketLink {
-    /// Site ID.
-    site: String,
-    /// A URL with any of `{community_id}`, `{source}`, `{destination}`, `{port}`, and `{start}` and `{end}`
-    /// in Unix seconds. `null` removes the link.
-    #[schema(
-        example = "https://arkime.example.org/sessions?expression=communityId==%22{community_id}%22&startTime={start}&stopTime={end}"
-    )]
-    template: Option<String>,
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
 }
 
 /// Set a site's link into its packet store

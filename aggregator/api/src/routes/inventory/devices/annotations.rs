@@ -6,10 +6,13 @@ use serde_json::Value;
 use wardmesh_domain::state::inventory::annotations::{AnnotationChange, Values};
 use wardmesh_domain::state::inventory::surroundings::Surroundings;
 use wardmesh_inventory::annotations;
+use wardmesh_model::inventory::devices::annotations::{
+    DeviceNote, NewAnnotations, SurroundingsView,
+};
+use wardmesh_query::inventory::device_row::attachment::attachment_view;
 
 use super::find;
 use super::writable::Writable;
-use crate::query::inventory::device_row::AttachmentView;
 use crate::routes::prelude::*;
 
 const NOTE_LENGTH_MAX: usize = 2_000;
@@ -18,76 +21,28 @@ operations! {
     POST "/api/v1/devices/{id}/annotations" => change: LABEL, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// A note on a device.
-#[derive(Debug, Hash, Serialize, ToSchema)]
-struct DeviceNote {
-    /// Note ID.
-    id: u64,
-    /// Time it was added.
-    at: String,
-    /// Author.
-    by: String,
-    /// The note.
-    text: String,
-}
-
-/// A device's attachment and the hospital's own records of it.
-#[derive(Debug, Hash, Serialize, ToSchema)]
-#[schema(as = DeviceContext)]
-pub(super) struct SurroundingsView {
-    /// The switch port or access point; null if no source has reported one.
-    attachment: Option<AttachmentView>,
-    /// Tags from people, equipment lists and label rules.
-    tags: Vec<String>,
-    /// Values of custom fields.
-    fields: BTreeMap<String, String>,
-    /// Notes, oldest first.
-    notes: Vec<DeviceNote>,
-    /// For an inherited `owner`, `location` or `care_area`, the rule or switch that gives it.
-    inherited: BTreeMap<String, String>,
-}
-
-impl SurroundingsView {
-    pub(super) fn of(around: &Surroundings<'_>) -> Self {
-        let notes = around.notes.iter().map(|note| DeviceNote {
-            id: note.id,
-            at: time(note.at),
-            by: note.by.clone(),
-            text: note.text.clone(),
-        });
-        Self {
-            attachment: around.attachment.map(AttachmentView::of),
-            tags: around.tags.iter().map(ToString::to_string).collect(),
-            fields: around
-                .fields
-                .iter()
-                .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
-                .collect(),
-            notes: notes.collect(),
-            inherited: around
-                .inherited
-                .iter()
-                .map(|(field, (_, from))| (field.to_string().replace('-', "_"), from.clone()))
-                .collect(),
-        }
+pub(super) fn surroundings_view(around: &Surroundings<'_>) -> SurroundingsView {
+    let notes = around.notes.iter().map(|note| DeviceNote {
+        id: note.id,
+        at: time(note.at),
+        by: note.by.clone(),
+        text: note.text.clone(),
+    });
+    SurroundingsView {
+        attachment: around.attachment.map(attachment_view),
+        tags: around.tags.iter().map(ToString::to_string).collect(),
+        fields: around
+            .fields
+            .iter()
+            .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+            .collect(),
+        notes: notes.collect(),
+        inherited: around
+            .inherited
+            .iter()
+            .map(|(field, (_, from))| (field.to_string().replace('-', "_"), from.clone()))
+            .collect(),
     }
-}
-
-/// A change to a device's notes, tags and custom fields.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct NewAnnotations {
-    /// Tags to add.
-    add_tags: Vec<String>,
-    /// Tags to remove. One that a rule or an equipment list gives stays.
-    remove_tags: Vec<String>,
-    /// Values of custom fields; `null` clears one.
-    #[schema(value_type = Object)]
-    fields: BTreeMap<String, Value>,
-    /// A note of up to 2,000 bytes. Do not name patients.
-    note: String,
-    /// ID of a note to remove.
-    remove_note: Option<u64>,
 }
 
 /// Checks tags, and values against their fields' types.
@@ -162,5 +117,5 @@ async fn change(
     let changed = subject.read(&api, &asked).await?;
     let state = api.view(&asked);
     let around = state.surroundings_of(&changed.device, changed.unseen.as_ref());
-    Ok(applied_at(index, Json(SurroundingsView::of(&around)).into_response()))
+    Ok(applied_at(index, Json(surroundings_view(&around)).into_response()))
 }

@@ -2,48 +2,14 @@
 
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::merging::{Assembly, PARTS_MAX};
+use wardmesh_model::inventory::devices::assembly::{MergeRequest, MergedDevice, SplitRequest};
 
 use super::detail;
-use super::view::DeviceDetail;
 use crate::routes::prelude::*;
 
 operations! {
     POST "/api/v1/devices/merge" => merge: LABEL, Sites, Page, Seconds, Never, Bearer;
     POST "/api/v1/devices/{id}/split" => split: LABEL, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// Devices to merge.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct MergeRequest {
-    /// ID of the device that represents the merged device.
-    device: String,
-    /// IDs of the devices to merge into `device`, at most 32.
-    parts: Vec<String>,
-    /// Reason for the audit log, at most 1,000 bytes.
-    #[schema(example = "Wired and wireless interface of one pump")]
-    reason: String,
-}
-
-/// Members to split from a merged device.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct SplitRequest {
-    /// IDs of the members to split off. By default those that people merged, or all if there are none.
-    #[serde(default)]
-    parts: Vec<String>,
-    /// Reason for the audit log, at most 1,000 bytes.
-    reason: String,
-}
-
-/// A device after a merge or a split.
-#[derive(Debug, Serialize, ToSchema)]
-pub(super) struct MergedDevice {
-    #[serde(flatten)]
-    device: DeviceDetail,
-    /// Signs that the merged devices are different ones.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<String>,
 }
 
 fn differences(view: &View<'_>, Assembly { device, parts }: &Assembly) -> Vec<String> {

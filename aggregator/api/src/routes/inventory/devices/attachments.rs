@@ -1,7 +1,9 @@
 //! A device's switch port or access point, now and earlier.
 
+use wardmesh_model::inventory::device_row::AttachmentView;
+use wardmesh_query::inventory::device_row::attachment::attachment_view;
+
 use super::find;
-use crate::query::inventory::device_row::AttachmentView;
 use crate::routes::prelude::*;
 
 operations! {
@@ -22,6 +24,6 @@ async fn list(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
         &state,
         places,
         |(rank, _)| rank.to_be_bytes(),
-        |(_, place)| AttachmentView::of(*place),
+        |(_, place)| attachment_view(*place),
     )
 }

@@ -6,12 +6,14 @@ use wardmesh_domain::state::inventory::evidence::{Field, VALUE_LENGTH_MAX};
 use wardmesh_domain::state::inventory::labels::{CategoryLabel, Label, Speaker};
 use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_model::choices::{Categories, Criticalities, LifecycleLabels};
+use wardmesh_model::inventory::devices::DeviceDetail;
+use wardmesh_model::inventory::devices::change::{BulkLabels, DeviceChange, Labelled};
+use wardmesh_model::members::Change;
 
 use super::detail_of;
-use super::view::DeviceDetail;
 use super::writable::Writable;
-use crate::http::body::{Change, given};
-use crate::http::choices::{Categories, Criticalities, LifecycleLabels, not_among};
+use crate::http::choices::not_among;
 use crate::http::conditional::expected;
 use crate::http::problem::ProblemBody;
 use crate::query::inventory::device_filter;
@@ -24,123 +26,51 @@ operations! {
     PATCH "/api/v1/devices/{id}" => change: LABEL, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// Manual labels as a JSON merge patch (RFC 7396): omitted fields are unchanged and `null` removes
-/// a label. Each label is at most 256 bytes.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct DeviceChange {
-    /// Display name.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>, example = "Pump 7, bed 3")]
-    name: Change<String>,
-    /// Responsible person or department.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>, example = "biomed")]
-    owner: Change<String>,
-    /// Physical location.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>, example = "ward 7, room 12")]
-    location: Change<String>,
-    /// Clinical care area.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>, example = "intensive care")]
-    care_area: Change<String>,
-    /// Assigned criticality: `low`, `medium`, `high` or `critical`.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<Criticalities>, inline)]
-    criticality: Change<String>,
-    /// Whether the device is labelled as life-support equipment.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<bool>)]
-    life_support: Change<bool>,
-    /// Device class, overriding automatic classification.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>, example = "infusion-pump")]
-    class: Change<String>,
-    /// Manufacturer.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>)]
-    vendor: Change<String>,
-    /// Model name.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>)]
-    model: Change<String>,
-    /// Serial number.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>)]
-    serial: Change<String>,
-    /// Category: `medical`, `it`, `network`, `building` or `personal`. Requires apply version 2.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<Categories>, inline)]
-    category: Change<String>,
-    /// Operating system.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>)]
-    os: Change<String>,
-    /// Firmware version.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>)]
-    firmware: Change<String>,
-    /// Hospital asset tag.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<String>)]
-    asset_tag: Change<String>,
-    /// Lifecycle stage; `null` resets to `discovered`.
-    #[serde(default, deserialize_with = "given")]
-    #[schema(value_type = Option<LifecycleLabels>, inline)]
-    lifecycle: Change<String>,
-    /// Reason for the audit log, at most 1,000 bytes. Do not include patient names.
-    #[serde(default)]
-    reason: String,
+fn labelled_category(request: &DeviceChange) -> Result<Change<Category>, Problem> {
+    let Some(name) = &request.category else { return Ok(None) };
+    let read = |name| {
+        Category::named(name)
+            .ok_or_else(|| Problem::field("/category", not_among(name, &Categories::words())))
+    };
+    name.as_deref().filter(|name| !name.is_empty()).map(read).transpose().map(Some)
 }
 
-impl DeviceChange {
-    fn category(&self) -> Result<Change<Category>, Problem> {
-        let Some(name) = &self.category else { return Ok(None) };
-        let read = |name| {
-            Category::named(name)
-                .ok_or_else(|| Problem::field("/category", not_among(name, &Categories::words())))
+/// Each field that is named with its value, empty where it is taken back.
+fn labelled_values(request: DeviceChange) -> Result<Vec<(Field, String)>, Problem> {
+    let (criticality, lifecycle) = (Criticalities::words(), LifecycleLabels::words());
+    let life_support = request
+        .life_support
+        .map(|value| value.map(|supports| if supports { "yes" } else { "no" }.to_owned()));
+    let members = [
+        (Field::Name, request.name, &[][..]),
+        (Field::Owner, request.owner, &[]),
+        (Field::Location, request.location, &[]),
+        (Field::CareArea, request.care_area, &[]),
+        (Field::Criticality, request.criticality, &criticality),
+        (Field::LifeSupport, life_support, &[]),
+        (Field::Class, request.class, &[]),
+        (Field::Vendor, request.vendor, &[]),
+        (Field::Model, request.model, &[]),
+        (Field::Serial, request.serial, &[]),
+        (Field::Platform, request.os, &[]),
+        (Field::Software, request.firmware, &[]),
+        (Field::AssetTag, request.asset_tag, &[]),
+        (Field::Lifecycle, request.lifecycle, &lifecycle),
+    ];
+    let mut values = Vec::new();
+    for (field, value, known) in members {
+        let pointer = match field {
+            Field::Platform => "/os".to_owned(),
+            Field::Software => "/firmware".to_owned(),
+            _ => format!("/{field}"),
         };
-        name.as_deref().filter(|name| !name.is_empty()).map(read).transpose().map(Some)
-    }
-
-    /// Each field that is named with its value, empty where it is taken back.
-    fn values(self) -> Result<Vec<(Field, String)>, Problem> {
-        let (criticality, lifecycle) = (Criticalities::words(), LifecycleLabels::words());
-        let life_support = self
-            .life_support
-            .map(|value| value.map(|supports| if supports { "yes" } else { "no" }.to_owned()));
-        let members = [
-            (Field::Name, self.name, &[][..]),
-            (Field::Owner, self.owner, &[]),
-            (Field::Location, self.location, &[]),
-            (Field::CareArea, self.care_area, &[]),
-            (Field::Criticality, self.criticality, &criticality),
-            (Field::LifeSupport, life_support, &[]),
-            (Field::Class, self.class, &[]),
-            (Field::Vendor, self.vendor, &[]),
-            (Field::Model, self.model, &[]),
-            (Field::Serial, self.serial, &[]),
-            (Field::Platform, self.os, &[]),
-            (Field::Software, self.firmware, &[]),
-            (Field::AssetTag, self.asset_tag, &[]),
-            (Field::Lifecycle, self.lifecycle, &lifecycle),
-        ];
-        let mut values = Vec::new();
-        for (field, value, known) in members {
-            let pointer = match field {
-                Field::Platform => "/os".to_owned(),
-                Field::Software => "/firmware".to_owned(),
-                _ => format!("/{field}"),
-            };
-            let Some(value) = text(&pointer, value, VALUE_LENGTH_MAX)? else { continue };
-            if !known.is_empty() && !value.is_empty() && !known.contains(&value.as_str()) {
-                return Err(Problem::field(&pointer, not_among(&value, known)));
-            }
-            values.push((field, value));
+        let Some(value) = text(&pointer, value, VALUE_LENGTH_MAX)? else { continue };
+        if !known.is_empty() && !value.is_empty() && !known.contains(&value.as_str()) {
+            return Err(Problem::field(&pointer, not_among(&value, known)));
         }
-        Ok(values)
+        values.push((field, value));
     }
+    Ok(values)
 }
 
 /// Set manual labels on a device
@@ -166,7 +96,7 @@ async fn change(
     let subject = Writable::named(&api, &asked, &id).await?;
     let expected = expected(&headers)?;
     let why = reason(&change.reason, false)?;
-    let (category, values) = (change.category()?, change.values()?);
+    let (category, values) = (labelled_category(&change)?, labelled_values(change)?);
     if values.is_empty() && category.is_none() {
         return Err(Problem::new(
             &kinds::INVALID_BODY,
@@ -203,25 +133,6 @@ async fn change(
     Ok(applied_at(index, tag.on(Json(detail).into_response(), &HeaderMap::new())))
 }
 
-/// Labels for several devices.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct BulkLabels {
-    /// Device IDs. Without them, the query's filters select the devices.
-    ids: Option<Vec<String>>,
-    /// Fail unless this many devices are selected.
-    expected: Option<usize>,
-    /// The labels, except `name`, `serial`, `asset_tag` and `category`.
-    labels: DeviceChange,
-}
-
-/// The result of labelling several devices.
-#[derive(Debug, serde::Serialize, ToSchema)]
-struct Labelled {
-    /// Number of selected devices.
-    devices: usize,
-}
-
 /// Label several devices at once
 ///
 /// Changes up to 10,000 devices in one step, which `/changes` can undo. Returns 409 before apply version 3.
@@ -232,7 +143,7 @@ struct Labelled {
 async fn many(api: Api, asked: Asked, Body(body): Body<BulkLabels>) -> Reply {
     api.freshen(&asked, crate::backend::Consistency::Leader).await?;
     let (why, has_category) = (reason(&body.labels.reason, false)?, body.labels.category.is_some());
-    let values = body.labels.values()?;
+    let values = labelled_values(body.labels)?;
     if has_category
         || values.is_empty()
         || values

@@ -3,40 +3,15 @@
 use wardmesh_domain::state::inventory::verdicts::Verdicts;
 use wardmesh_inventory::classify::{Answer, Basis, Classification};
 use wardmesh_inventory::profiling::explain;
+use wardmesh_model::envelope::Page;
+use wardmesh_model::inventory::devices::classification::{ClassifiedAttribute, SupportingFact};
 
 use super::find;
-use crate::http::page::{LIMIT_MAX, Page};
+use crate::http::page::LIMIT_MAX;
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/devices/{id}/classification" => classification: SEE, Sites, Page, Seconds, List, Bearer;
-}
-
-/// A classified attribute of a device.
-#[derive(Debug, Serialize, ToSchema)]
-pub(super) struct ClassifiedAttribute {
-    /// `class`, `category`, `vendor`, `model`, `os`, `firmware` or `serial`.
-    field: &'static str,
-    /// Attribute value.
-    value: String,
-    /// Confidence from 0 to 1,000. It ranks evidence and is not a probability.
-    confidence: u16,
-    /// Up to four supporting facts, the deciding one first.
-    evidence: Vec<SupportingFact>,
-    /// Imported pack that decided the value; null for built-in knowledge and labels.
-    pack: Option<String>,
-}
-
-/// An observed value, service or label that supports a classification.
-#[derive(Debug, Serialize, ToSchema)]
-struct SupportingFact {
-    /// Source attribute, such as `dhcp.vendor_class`.
-    key: String,
-    /// Value of the source attribute.
-    value: String,
-    /// The value in words, if it is a code: `offers to send ultrasound images`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    meaning: Option<String>,
 }
 
 /// Explain a device's classification

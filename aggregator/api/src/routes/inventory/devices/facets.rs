@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use wardmesh_model::inventory::devices::facets::{DeviceFacet, DeviceFacetValue, DeviceFacets};
 use wardmesh_query::inventory::device_search::{Attribute, Breakdown};
 use wardmesh_store::rollups::DAY;
 
@@ -13,54 +14,18 @@ operations! {
     GET "/api/v1/devices/facets" => facets: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
-/// Counts of the devices that pass the filters.
-#[derive(Serialize, ToSchema)]
-struct DeviceFacets {
-    /// Number of devices.
-    total: usize,
-    /// Number of devices first seen in the last 24 hours.
-    new: usize,
-    /// Number of devices whose operating system is past its end of life.
-    end_of_life: usize,
-    /// The values of each requested attribute.
-    facets: BTreeMap<String, DeviceFacet>,
-}
-
-/// The values of one attribute.
-#[derive(Serialize, ToSchema)]
-struct DeviceFacet {
-    /// The most frequent values.
-    values: Vec<DeviceFacetValue>,
-    /// Number of values beyond `limit`.
-    more: usize,
-}
-
-/// The devices that share a value.
-#[derive(Serialize, ToSchema)]
-struct DeviceFacetValue {
-    /// The value; null for devices without one.
-    value: Option<String>,
-    /// Number of devices.
-    count: u64,
-    /// Highest risk score among them.
-    max_risk: u8,
-}
-
-impl DeviceFacets {
-    fn of(breakdown: Breakdown<'_>, names: &[&str], limit: usize) -> Self {
-        let Breakdown { total, new, end_of_life, facets } = breakdown;
-        let facets = names.iter().zip(facets).map(|(name, all)| {
-            let values = all.iter().take(limit).map(|(value, tally)| DeviceFacetValue {
-                value: (!value.is_empty()).then(|| (*value).to_owned()),
-                count: tally.count,
-                max_risk: tally.max_score,
-            });
-            let facet =
-                DeviceFacet { values: values.collect(), more: all.len().saturating_sub(limit) };
-            ((*name).to_owned(), facet)
+fn device_facets(breakdown: Breakdown<'_>, names: &[&str], limit: usize) -> DeviceFacets {
+    let Breakdown { total, new, end_of_life, facets } = breakdown;
+    let facets = names.iter().zip(facets).map(|(name, all)| {
+        let values = all.iter().take(limit).map(|(value, tally)| DeviceFacetValue {
+            value: (!value.is_empty()).then(|| (*value).to_owned()),
+            count: tally.count,
+            max_risk: tally.max_score,
         });
-        Self { total, new, end_of_life, facets: facets.collect() }
-    }
+        let facet = DeviceFacet { values: values.collect(), more: all.len().saturating_sub(limit) };
+        ((*name).to_owned(), facet)
+    });
+    DeviceFacets { total, new, end_of_life, facets: facets.collect() }
 }
 
 /// Count devices under each of several attributes
@@ -82,7 +47,7 @@ async fn facets(api: Api, request: ListRequest) -> Reply {
     filter.external =
         filter.external.or(crate::query::inventory::device_filter::external(&filter.terms));
     let counting = api.search(&asked, move |found| {
-        DeviceFacets::of(found.index.breakdown(&filter, &by, now.minus(DAY)), &names, paging.limit)
+        device_facets(found.index.breakdown(&filter, &by, now.minus(DAY)), &names, paging.limit)
     });
     let body = counting.await?;
     Ok(fresh.one(api.view(&asked).applied(), body))

@@ -3,6 +3,7 @@
 use wardmesh_domain::state::inventory::annotations::CustomField;
 use wardmesh_inventory::annotations::{KINDS, field_name, value};
 use wardmesh_inventory::cmms::is_built_in;
+use wardmesh_model::inventory::devices::fields::FieldView;
 
 use crate::routes::prelude::*;
 
@@ -12,22 +13,6 @@ operations! {
     GET "/api/v1/fields" => list: SEE, Sites, Page, Seconds, List, Bearer;
     PUT "/api/v1/fields/{name}" => define: LABEL, Tenant, Page, Seconds, Never, Bearer;
     DELETE "/api/v1/fields/{name}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
-}
-
-/// A custom field of devices.
-#[derive(Debug, Deserialize, Serialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(as = CustomField)]
-pub(super) struct FieldView {
-    /// Name, in lower case with underscores.
-    #[serde(skip_deserializing)]
-    #[schema(read_only)]
-    name: String,
-    /// `text`, `number`, `date`, `boolean` or `choice`.
-    r#type: String,
-    /// The values of a `choice`.
-    #[serde(default)]
-    choices: Vec<String>,
 }
 
 /// List custom fields

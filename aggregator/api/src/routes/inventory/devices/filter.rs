@@ -1,8 +1,8 @@
 //! The description of the query parameters that select devices.
 
-use crate::http::choices::{
-    Assessments, CategoryFilters, Criticalities, Lifecycles, SeenFilters, ServiceStates,
-};
+use wardmesh_model::choices::{Criticalities, Lifecycles};
+
+use crate::http::choices::{Assessments, CategoryFilters, SeenFilters, ServiceStates};
 use crate::http::openapi::IntoParams;
 
 /// Device filters.

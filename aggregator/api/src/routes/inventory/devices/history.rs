@@ -1,37 +1,14 @@
 //! `GET /devices/{id}/history`: a device's evidence, manual changes and findings over time.
 
 use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_model::inventory::devices::history::ChangeView;
 
 use super::find;
-use crate::query::format::moment;
 use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/devices/{id}/history" => history: SEE, Sites, Page, Seconds, List, Bearer;
-}
-
-/// An entry in a device's history.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = DeviceChanged)]
-pub(super) struct ChangeView {
-    /// Time of the change.
-    #[serde(serialize_with = "moment")]
-    #[schema(value_type = String)]
-    at: Timestamp,
-    /// Change type: an evidence field such as `class`; `site`, `ip`, `service` or `finding`; or a
-    /// user action (`label`, `merge`, `split`).
-    what: String,
-    /// New value.
-    value: String,
-    /// Source attribute or finding ID.
-    source: Option<String>,
-    /// Site of the observation.
-    site: Option<String>,
-    /// User who made the change.
-    by: Option<String>,
-    /// Reason given by the user.
-    reason: Option<String>,
 }
 
 /// List a device's history

@@ -2,10 +2,11 @@
 
 use wardmesh_inventory::cmms::import::list_name;
 use wardmesh_inventory::cmms::mapping::Meanings;
+use wardmesh_model::inventory::equipment_import::ImportView;
 
 use crate::http::body::Table;
 use crate::http::table::TableParameters;
-use crate::query::inventory::equipment_import::{ImportView, Removals, Request, run};
+use crate::query::inventory::equipment_import::{Removals, Request, run};
 use crate::routes::prelude::*;
 
 operations! {

@@ -6,6 +6,7 @@ use ipnet::IpNet;
 use serde_json::Value;
 use wardmesh_domain::state::inventory::annotations::{LabelRule, Values};
 use wardmesh_inventory::annotations::tag;
+use wardmesh_model::inventory::devices::label_rules::RuleView;
 
 use super::annotations::values;
 use crate::query::propose::label;
@@ -17,100 +18,67 @@ operations! {
     DELETE "/api/v1/label-rules/{name}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
-/// Labels for the devices that meet all of its conditions, now or later. A device's own label outranks them.
-#[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
-#[schema(as = LabelRule)]
-pub(super) struct RuleView {
-    /// Rule name.
-    #[serde(skip_deserializing)]
-    #[schema(read_only)]
-    name: String,
-    /// Condition: the site where the device was last seen.
-    site: Option<String>,
-    /// Condition: a subnet, such as `10.20.2.0/24`.
-    subnet: Option<String>,
-    /// Condition: a VLAN ID.
-    vlan: Option<u16>,
-    /// Condition: a device class.
-    class: Option<String>,
-    /// Owner to give.
-    owner: Option<String>,
-    /// Location to give.
-    location: Option<String>,
-    /// Care area to give.
-    care_area: Option<String>,
-    /// Tags to give.
-    tags: Vec<String>,
-    /// Values of custom fields to give.
-    #[schema(value_type = Object)]
-    fields: BTreeMap<String, Value>,
+fn rule_view(rule: &&LabelRule) -> RuleView {
+    let given = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
+    RuleView {
+        name: rule.name.clone(),
+        site: rule.site.as_ref().map(ToString::to_string),
+        subnet: rule.subnet.map(|subnet| subnet.to_string()),
+        vlan: rule.vlan,
+        class: given(&rule.class),
+        owner: given(&rule.owner),
+        location: given(&rule.location),
+        care_area: given(&rule.care_area),
+        tags: rule.values.tags.clone(),
+        fields: rule
+            .values
+            .fields
+            .iter()
+            .map(|(name, value)| (name.clone(), value.as_str().into()))
+            .collect(),
+    }
 }
 
-impl RuleView {
-    fn of(rule: &&LabelRule) -> Self {
-        let given = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
-        Self {
-            name: rule.name.clone(),
-            site: rule.site.as_ref().map(ToString::to_string),
-            subnet: rule.subnet.map(|subnet| subnet.to_string()),
-            vlan: rule.vlan,
-            class: given(&rule.class),
-            owner: given(&rule.owner),
-            location: given(&rule.location),
-            care_area: given(&rule.care_area),
-            tags: rule.values.tags.clone(),
-            fields: rule
-                .values
-                .fields
-                .iter()
-                .map(|(name, value)| (name.clone(), value.as_str().into()))
-                .collect(),
-        }
+fn read_label_rule(
+    view: &RuleView,
+    state: &View<'_>,
+    asked: &Asked,
+    name: String,
+) -> Result<LabelRule, Problem> {
+    let site = |id: &str| {
+        state
+            .sites()
+            .find(|site| site.id.as_str() == id)
+            .map(|site| site.id.clone())
+            .ok_or_else(|| Problem::no_such("site", format!("{id:.80}")))
+    };
+    let subnet = |text: &str| {
+        text.parse().ok().filter(|subnet: &IpNet| *subnet == subnet.trunc()).ok_or_else(|| {
+            Problem::field("/subnet", format!("'{text:.80}' is not a subnet such as 10.20.2.0/24"))
+        })
+    };
+    let mut rule = LabelRule {
+        tenant: asked.principal.tenant.clone(),
+        name,
+        site: view.site.as_deref().map(site).transpose()?,
+        subnet: view.subnet.as_deref().map(subnet).transpose()?,
+        vlan: view.vlan,
+        class: label("/class", view.class.as_deref())?.to_lowercase(),
+        owner: label("/owner", view.owner.as_deref())?,
+        location: label("/location", view.location.as_deref())?,
+        care_area: label("/care_area", view.care_area.as_deref())?,
+        values: values(state, ("/tags", &view.tags), &view.fields)?,
+    };
+    rule.values.fields.retain(|_, value| !value.is_empty());
+    if rule.site.is_none() && rule.subnet.is_none() && rule.vlan.is_none() && rule.class.is_empty()
+    {
+        return Err(Problem::field("", "give a condition: a site, subnet, VLAN or class"));
+    } else if rule.values == Values::default()
+        && [&rule.owner, &rule.location, &rule.care_area].iter().all(|text| text.is_empty())
+    {
+        return Err(Problem::field("", "give an owner, location, care area, tag or field"));
     }
-
-    fn read(&self, state: &View<'_>, asked: &Asked, name: String) -> Result<LabelRule, Problem> {
-        let site = |id: &str| {
-            state
-                .sites()
-                .find(|site| site.id.as_str() == id)
-                .map(|site| site.id.clone())
-                .ok_or_else(|| Problem::no_such("site", format!("{id:.80}")))
-        };
-        let subnet = |text: &str| {
-            text.parse().ok().filter(|subnet: &IpNet| *subnet == subnet.trunc()).ok_or_else(|| {
-                Problem::field(
-                    "/subnet",
-                    format!("'{text:.80}' is not a subnet such as 10.20.2.0/24"),
-                )
-            })
-        };
-        let mut rule = LabelRule {
-            tenant: asked.principal.tenant.clone(),
-            name,
-            site: self.site.as_deref().map(site).transpose()?,
-            subnet: self.subnet.as_deref().map(subnet).transpose()?,
-            vlan: self.vlan,
-            class: label("/class", self.class.as_deref())?.to_lowercase(),
-            owner: label("/owner", self.owner.as_deref())?,
-            location: label("/location", self.location.as_deref())?,
-            care_area: label("/care_area", self.care_area.as_deref())?,
-            values: values(state, ("/tags", &self.tags), &self.fields)?,
-        };
-        rule.values.fields.retain(|_, value| !value.is_empty());
-        if rule.site.is_none()
-            && rule.subnet.is_none()
-            && rule.vlan.is_none()
-            && rule.class.is_empty()
-        {
-            return Err(Problem::field("", "give a condition: a site, subnet, VLAN or class"));
-        } else if rule.values == Values::default()
-            && [&rule.owner, &rule.location, &rule.care_area].iter().all(|text| text.is_empty())
-        {
-            return Err(Problem::field("", "give an owner, location, care area, tag or field"));
-        }
-        Ok(rule)
-    }
+    Ok(rule)
 }
 
 /// List label rules
@@ -123,7 +91,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         &state,
         state.label_rules().into_iter(),
         |rule| rule.name.clone().into_bytes(),
-        RuleView::of,
+        rule_view,
     )
 }
 
@@ -134,7 +102,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     responses((status = 204, description = "The rule applies.")))]
 async fn set(api: Api, Path(name): Path<String>, asked: Asked, Body(new): Body<RuleView>) -> Reply {
     let name = tag(&name).map_err(|fault| Problem::parameter("name", fault))?;
-    let rule = new.read(&api.view(&asked), &asked, name.clone())?;
+    let rule = read_label_rule(&new, &api.view(&asked), &asked, name.clone())?;
     commit(&api, &asked, "", Intent::SetLabelRule(rule), ("label rule", name)).await
 }
 

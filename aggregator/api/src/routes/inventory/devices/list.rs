@@ -4,16 +4,21 @@ use std::collections::BTreeMap;
 
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_inventory::cmms::units::Units;
+use wardmesh_model::inventory::device_row::DeviceRow;
+use wardmesh_model::inventory::devices::list::DeviceCount;
+use wardmesh_query::inventory::device_row::{device_row_of, write_device_row};
 use wardmesh_query::inventory::device_search::{Attribute, Order, Position};
+use wardmesh_query::inventory::units::service::service_state_of;
 use wardmesh_vulnerabilities::risk::Risk;
 
-use super::view::DeviceDetail;
 use crate::http::choices::{DeviceAttributes, Expansions};
 use crate::http::page::Rows;
-use crate::query::inventory::device_row::{DeviceRow, ROW_LENGTH_MAX};
+use crate::query::inventory::device_row::ROW_LENGTH_MAX;
+use crate::query::inventory::device_row::risk::risk_view;
+use crate::query::inventory::device_row::sharing::address_sharing;
 use crate::query::inventory::scoped_search::{Found, PageQuery};
-use crate::query::inventory::units::service::ServiceState;
 use crate::routes::inventory::devices::filter::FilterParameters;
+use crate::routes::inventory::devices::view::device_detail;
 use crate::routes::prelude::*;
 
 /// Attributes of one count. Those with several values multiply.
@@ -52,22 +57,21 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     let write =
         move |rows: &mut Rows, view: &View<'_>, units: &Units, device: &Device, risk: &Risk<'_>| {
             match is_detailed {
-                true => rows.push(&DeviceDetail::of(view, units, device, risk)),
+                true => rows.push(&device_detail(view, units, device, risk)),
                 false => {
                     let equipment = risk.assessed.equipment;
                     let around = view.surroundings_of(device, equipment.unseen());
-                    let service = ServiceState::of(view.absence(units, equipment));
-                    let mut row = DeviceRow::of(
+                    let service = service_state_of(view.absence(units, equipment));
+                    let mut row = device_row_of(
                         device,
                         equipment.unseen(),
                         service,
                         view.network_of(device),
                         &around,
-                        risk.into(),
+                        risk_view(risk),
                     );
-                    row.sharing =
-                        crate::query::inventory::device_row::AddressSharing::of(view, device);
-                    rows.push_by(|text| row.write(text));
+                    row.sharing = address_sharing(view, device);
+                    rows.push_by(|text| write_device_row(&row, text));
                 }
             }
         };
@@ -82,20 +86,6 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         None => api.search(&asked, move |found| read(found, &page)).await?,
     };
     fresh.list_of(&asked, rows, &paging.page(last, since, None), &meta)
-}
-
-/// The devices that share some values.
-#[derive(Serialize, ToSchema)]
-struct DeviceCount {
-    /// The value of each `by` attribute; null for devices without one.
-    values: BTreeMap<String, Option<String>>,
-    /// Number of devices.
-    count: u64,
-    /// Those of them that are listed and may also be among the seen ones. Absent if there are none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    listed_twice: Option<u64>,
-    /// Highest risk score among them.
-    max_risk: u8,
 }
 
 /// Count devices by their attributes

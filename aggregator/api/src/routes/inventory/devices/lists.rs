@@ -1,6 +1,7 @@
 //! `/devices/lists`: the stored equipment lists.
 
 use wardmesh_domain::state::inventory::cmms::{List as Stored, ListChange};
+use wardmesh_model::inventory::devices::lists::EquipmentList;
 
 use crate::query::inventory::equipment_import::{commit_list, removal};
 use crate::routes::prelude::*;
@@ -8,23 +9,6 @@ use crate::routes::prelude::*;
 operations! {
     GET "/api/v1/devices/lists" => all: SEE, Sites, Page, Seconds, List, Bearer;
     DELETE "/api/v1/devices/lists/{name}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
-}
-
-/// An imported equipment list.
-#[derive(Debug, Serialize, ToSchema)]
-pub(super) struct EquipmentList {
-    /// `default`, a given name, `site:SITE` or `site:SITE:NAME`.
-    name: String,
-    /// The site that it was imported for.
-    site: Option<String>,
-    /// Number of entries.
-    entries: u64,
-    /// Number of entries matched to a device.
-    matched: u64,
-    /// Time of the latest import that changed it.
-    changed_at: String,
-    /// Whether that import is still running or was cut off, so that old and new entries are mixed.
-    incomplete: bool,
 }
 
 /// List equipment lists

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::query::inventory::summary::DeviceSummarySchema;
+use wardmesh_model::inventory::devices::lookup::DeviceClasses;
+use wardmesh_model::inventory::summary::NamedDevice;
+
+use crate::query::inventory::summary::named_device;
 use crate::routes::prelude::*;
 
 operations! {
@@ -18,21 +21,15 @@ operations! {
         address, serial number or asset tag (case-insensitive)."),
         ("site" = Option<Vec<String>>, Query, description = "Sites whose devices are preferred if several match."),
         ReadParameters),
-    responses((status = 200, body = DeviceSummarySchema)))]
+    responses((status = 200, body = NamedDevice)))]
 async fn resolve(api: Api, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let name = parameters.one("name")?.ok_or_else(|| Problem::parameter("name", "is required"))?;
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let id = api.resolve_device_at(&asked, name, &Vec::from_iter(parameters.all("site"))).await?;
     let view = api.view(&asked);
-    Ok(fresh.one(view.applied(), view.summary(id).ok_or_else(|| Problem::no_such("device", id))?))
-}
-
-/// The valid values of the `class` filter.
-#[derive(Serialize, ToSchema)]
-struct DeviceClasses {
-    /// The classes that a pack defines or a device has, and `unknown`.
-    classes: BTreeSet<String>,
+    let summary = view.summary(id).ok_or_else(|| Problem::no_such("device", id))?;
+    Ok(fresh.one(view.applied(), named_device(summary)))
 }
 
 /// List device classes

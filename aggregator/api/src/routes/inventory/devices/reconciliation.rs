@@ -5,6 +5,7 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_inventory::cmms::differences::{Difference, differences};
 use wardmesh_inventory::summary::display_name;
+use wardmesh_model::inventory::devices::reconciliation::{DifferenceView, ReconciledView};
 
 use super::LOOKS_MAX;
 use crate::http::choices::Discrepancies;
@@ -16,99 +17,52 @@ operations! {
     GET "/api/v1/devices/reconciliation" => reconciliation: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
-/// A discrepancy between observed devices and the CMMS inventory.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-#[schema(as = Reconciled)]
-pub(super) struct ReconciledView {
-    /// `unlisted` (on the network but not in the CMMS), `unseen` (in the CMMS but never observed)
-    /// or `differing` (values conflict).
+fn reconciled_device(device: &Device) -> ReconciledView {
+    let value = |field| device.value(field).map(str::to_owned);
+    ReconciledView {
+        kind: "unlisted",
+        device: Some(device.id.to_string()),
+        asset_tag: value(Field::AssetTag),
+        serial: value(Field::Serial),
+        vendor: value(Field::Vendor),
+        model: value(Field::Model),
+        differences: Vec::new(),
+        list: None,
+        site: device.sites.iter().max_by_key(|one| one.last_seen).map(|one| one.site.to_string()),
+        name: Some(display_name(device)),
+        firmware: device.firmware().map(str::to_owned),
+        location: value(Field::Location),
+    }
+}
+
+fn reconciled_entry(
     kind: &'static str,
-    /// Device ID.
-    device: Option<String>,
-    /// Hospital asset tag.
-    asset_tag: Option<String>,
-    /// Serial number.
-    serial: Option<String>,
-    /// Manufacturer.
-    vendor: Option<String>,
-    /// Model name.
-    model: Option<String>,
-    /// Fields whose CMMS and observed values differ.
-    differences: Vec<DifferenceView>,
-    /// The list that holds the entry.
-    list: Option<String>,
-    /// Site of the entry, or the latest site of an unlisted device.
-    site: Option<String>,
-    /// Display name.
-    name: Option<String>,
-    /// Firmware version.
-    firmware: Option<String>,
-    /// Physical location.
-    location: Option<String>,
-}
-
-/// A field whose CMMS and observed values differ.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-#[schema(as = Difference)]
-pub(super) struct DifferenceView {
-    /// Field name: `vendor`, `model`, `serial` or `firmware`.
-    field: &'static str,
-    /// CMMS value.
-    listed: String,
-    /// Observed value.
-    seen: String,
-}
-
-impl ReconciledView {
-    fn of_device(device: &Device) -> Self {
-        let value = |field| device.value(field).map(str::to_owned);
-        Self {
-            kind: "unlisted",
-            device: Some(device.id.to_string()),
-            asset_tag: value(Field::AssetTag),
-            serial: value(Field::Serial),
-            vendor: value(Field::Vendor),
-            model: value(Field::Model),
-            differences: Vec::new(),
-            list: None,
-            site: device
-                .sites
-                .iter()
-                .max_by_key(|one| one.last_seen)
-                .map(|one| one.site.to_string()),
-            name: Some(display_name(device)),
-            firmware: device.firmware().map(str::to_owned),
-            location: value(Field::Location),
-        }
-    }
-
-    fn of_entry(kind: &'static str, item: &Item<'_>, differences: Vec<Difference>) -> Self {
-        let listed = item.listed;
-        let text = |text: &str| Some(text.to_owned()).filter(|text| !text.is_empty());
-        Self {
-            kind,
-            device: None,
-            asset_tag: text(&listed.asset_tag),
-            serial: text(&listed.serial),
-            vendor: listed.value(Field::Vendor).map(str::to_owned),
-            model: listed.value(Field::Model).map(str::to_owned),
-            differences: differences.into_iter().map(DifferenceView::from).collect(),
-            list: Some(item.list.to_owned()),
-            site: item.site.map(ToString::to_string),
-            name: listed.value(Field::Name).map(str::to_owned),
-            firmware: listed.value(Field::Software).map(str::to_owned),
-            location: listed.value(Field::Location).map(str::to_owned),
-        }
+    item: &Item<'_>,
+    differences: Vec<Difference>,
+) -> ReconciledView {
+    let listed = item.listed;
+    let text = |text: &str| Some(text.to_owned()).filter(|text| !text.is_empty());
+    ReconciledView {
+        kind,
+        device: None,
+        asset_tag: text(&listed.asset_tag),
+        serial: text(&listed.serial),
+        vendor: listed.value(Field::Vendor).map(str::to_owned),
+        model: listed.value(Field::Model).map(str::to_owned),
+        differences: differences.into_iter().map(difference_view).collect(),
+        list: Some(item.list.to_owned()),
+        site: item.site.map(ToString::to_string),
+        name: listed.value(Field::Name).map(str::to_owned),
+        firmware: listed.value(Field::Software).map(str::to_owned),
+        location: listed.value(Field::Location).map(str::to_owned),
     }
 }
 
-impl From<Difference> for DifferenceView {
-    fn from(Difference { field, listed, seen }: Difference) -> Self {
-        Self {
-            field: if field == Field::Software { "firmware" } else { field.as_str() },
-            listed,
-            seen,
-        }
+pub(crate) fn difference_view(Difference { field, listed, seen }: Difference) -> DifferenceView {
+    DifferenceView {
+        field: if field == Field::Software { "firmware" } else { field.as_str() },
+        listed,
+        seen,
     }
 }
 
@@ -238,7 +192,7 @@ fn rows<'a>(
         let device = row.device.filter(|device| {
             device.is_counted() && !is_listed(device) && filter.covers(None, Some(device))
         });
-        (Position::Device(row.id), device.map(|device| ReconciledView::of_device(&device)))
+        (Position::Device(row.id), device.map(|device| reconciled_device(&device)))
     }))
 }
 
@@ -249,11 +203,11 @@ fn compared(state: &Pinned<'_>, filter: &Filter<'_>, item: &Item<'_>) -> Option<
         return None;
     }
     let Some(device) = device else {
-        return Some(ReconciledView::of_entry("unseen", item, Vec::new()));
+        return Some(reconciled_entry("unseen", item, Vec::new()));
     };
     let differences = differences(&device, item.listed);
     (!differences.is_empty()).then(|| ReconciledView {
         device: Some(device.id.to_string()),
-        ..ReconciledView::of_entry("differing", item, differences)
+        ..reconciled_entry("differing", item, differences)
     })
 }

@@ -2,38 +2,12 @@
 
 use wardmesh_domain::state::inventory::removal::{DEVICES_PER_COMMAND_MAX, Removal};
 use wardmesh_domain::state::resources::segmentation::Prefix;
+use wardmesh_model::inventory::devices::removal::{DeviceRemoval, RemovedDevices};
 
 use crate::routes::prelude::*;
 
 operations! {
     POST "/api/v1/devices/removal" => remove: RULE, Tenant, Page, Minutes, Never, Bearer;
-}
-
-/// A network whose devices are to be removed.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct DeviceRemoval {
-    /// Site ID.
-    #[schema(example = "north")]
-    site: String,
-    /// The network, in CIDR notation.
-    #[schema(example = "10.99.0.0/16")]
-    subnet: String,
-    /// Only count the devices.
-    #[serde(default)]
-    dry_run: bool,
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
-}
-
-/// The devices of the network.
-#[derive(Debug, Serialize, ToSchema)]
-struct RemovedDevices {
-    /// Number of devices that were removed, or would be.
-    removed: usize,
-    /// Number of routers, fixed-function devices, and those that were labelled, listed or also seen elsewhere.
-    kept: usize,
 }
 
 /// Remove the devices of an excluded network

@@ -1,6 +1,8 @@
 //! `PUT /devices/{id}/service-state`.
 
-use crate::query::inventory::units::service::{NewServiceState, ServiceState};
+use wardmesh_model::inventory::units::{NewServiceState, ServiceState};
+use wardmesh_query::inventory::units::service::service_state_of;
+
 use crate::routes::prelude::*;
 
 operations! {
@@ -24,6 +26,6 @@ async fn set(
     let subject = api.resolve_any_device(&asked, &id).await?;
     let index = api.set_service_state(&asked, &subject, &new).await?;
     let units = api.units(&asked).await?;
-    let state = ServiceState::of(api.view(&asked).absence(&units, subject.equipment()));
+    let state = service_state_of(api.view(&asked).absence(&units, subject.equipment()));
     Ok(applied_at(index, Json(state).into_response()))
 }

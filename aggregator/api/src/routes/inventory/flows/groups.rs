@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use wardmesh_inventory::flows::dependents::Dependents;
 use wardmesh_inventory::flows::matrix::{Axis, Matrix};
 use wardmesh_inventory::flows::services::{Services, is_smb_administration};
+use wardmesh_model::envelope::Meta;
+use wardmesh_model::inventory::flows::{CellView, DependentView, TotalsView};
 use wardmesh_store::rollups::{Counts, Query, Row};
 
 use super::span;
-use super::view::{HostView, Hosts, direction};
+use super::view::{Hosts, direction};
 use crate::access::principal::Principal;
 use crate::http::choices::FlowAxes;
-use crate::http::page::Meta;
 use crate::http::traffic::{SpanParameters, ranked, searched};
 use crate::query::Error;
 use crate::query::long_reads::Weighed;
@@ -22,62 +23,16 @@ operations! {
     GET "/api/v1/devices/{id}/dependents" => dependents: SEE, Sites, Scan, Seconds, List, Bearer;
 }
 
-/// Totals over the span.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = TrafficTotals)]
-pub(super) struct TotalsView {
-    /// The ten busiest services, such as `dicom tcp/104`.
-    services: Vec<String>,
-    /// Number of services.
-    service_count: usize,
-    /// Number of flow intervals with traffic.
-    flows: u64,
-    /// Packets in both directions.
-    packets: u64,
-    /// Bytes in both directions.
-    bytes: u64,
-    /// Time of the first packet.
-    first_seen: String,
-    /// Time of the last packet.
-    last_seen: String,
-}
-
-impl TotalsView {
-    pub(super) fn of(services: &Services, counts: &Counts) -> Self {
-        Self {
-            services: services.names(),
-            service_count: services.count(),
-            flows: counts.flows,
-            packets: counts.total_packets(),
-            bytes: counts.total_bytes(),
-            first_seen: time(counts.first),
-            last_seen: time(counts.last),
-        }
+pub(super) fn totals_view(services: &Services, counts: &Counts) -> TotalsView {
+    TotalsView {
+        services: services.names(),
+        service_count: services.count(),
+        flows: counts.flows,
+        packets: counts.total_packets(),
+        bytes: counts.total_bytes(),
+        first_seen: time(counts.first),
+        last_seen: time(counts.last),
     }
-}
-
-/// The flows that one group opened to another.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = FlowMatrixCell)]
-struct CellView {
-    /// The initiators' class, zone, VLAN or site; or `external` or `unknown`.
-    from: String,
-    /// The responders' group; also `multicast` or `broadcast`.
-    to: String,
-    /// Number of hosts that opened flows.
-    clients: usize,
-    /// Number of hosts that they contacted.
-    servers: usize,
-    /// Whether any flow was answered.
-    answered: bool,
-    /// The services whose protocol carries patient data without encryption.
-    patient_data_in_clear: Vec<String>,
-    /// The services that are TLS on a port of DICOM or HL7.
-    encrypted_patient_data: Vec<String>,
-    /// The services of remote administration, such as RDP, SSH, and SMB with an admin share or service control.
-    administration: Vec<String>,
-    #[serde(flatten)]
-    totals: TotalsView,
 }
 
 /// List traffic between groups
@@ -145,24 +100,10 @@ async fn scan_matrix(
         patient_data_in_clear: cell.services.patient_data_in_clear(),
         encrypted_patient_data: cell.services.encrypted_patient_data(),
         administration: matrix.administration(cell),
-        totals: TotalsView::of(&cell.services, &cell.counts),
+        totals: totals_view(&cell.services, &cell.counts),
     });
     let meta = searched(&reader.view_of(&caller), meta, &query, &scanned)?;
     Ok(ScannedMatrix { cells: cells.collect(), meta })
-}
-
-/// A host that relies on a server.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Dependent)]
-struct DependentView {
-    #[serde(flatten)]
-    host: HostView,
-    /// The host's site, or the server's if the caller may not see that.
-    site: String,
-    /// `inbound` if the host connects to the server, `outbound` if only the server connects to it.
-    direction: &'static str,
-    #[serde(flatten)]
-    totals: TotalsView,
 }
 
 /// List the devices that rely on a server
@@ -205,7 +146,7 @@ async fn dependents(api: Api, Path(id): Path<String>, request: ListRequest) -> R
         host: hosts.of(&one.end, None),
         site: site.to_string(),
         direction: direction(one.is_client),
-        totals: TotalsView::of(&one.services, &one.counts),
+        totals: totals_view(&one.services, &one.counts),
     })?;
     Ok(fresh.list(&asked, taken.items, paging.page(taken.last, query.since, query.until), meta))
 }

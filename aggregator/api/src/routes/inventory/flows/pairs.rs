@@ -5,34 +5,19 @@ use std::collections::{BTreeMap, HashMap};
 use wardmesh_inventory::flows::matrix::Axis;
 use wardmesh_inventory::flows::services::Services;
 use wardmesh_inventory::flows::{Host, TOTALS_MAX};
+use wardmesh_model::inventory::flows::PairView;
 use wardmesh_store::rollups::{Counts, End};
 
-use super::groups::TotalsView;
 use super::span;
-use super::view::{HostView, Hosts};
+use super::view::Hosts;
 use crate::http::choices::FlowAxes;
 use crate::http::reuse::reused;
 use crate::http::traffic::{SpanParameters, ranked, searched};
+use crate::routes::inventory::flows::groups::totals_view;
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/flows/pairs" => list: SEE, Sites, Scan, Seconds, List, Bearer;
-}
-
-/// The flows that one host opened to another.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = HostPair)]
-struct PairView {
-    /// The host that opened the flows.
-    client: HostView,
-    /// The host that it contacted.
-    server: HostView,
-    /// The site whose sensor saw them.
-    site: String,
-    /// Whether any flow was answered.
-    answered: bool,
-    #[serde(flatten)]
-    totals: TotalsView,
 }
 
 struct Pair {
@@ -150,7 +135,7 @@ async fn answer(api: Api, request: ListRequest) -> Reply {
         server: hosts.of(&pair.ends[1], pair.name.as_deref()),
         site: site.to_string(),
         answered: pair.is_answered,
-        totals: TotalsView::of(&pair.services, &pair.counts),
+        totals: totals_view(&pair.services, &pair.counts),
     })?;
     Ok(fresh.list(&asked, taken.items, paging.page(taken.last, query.since, query.until), meta))
 }

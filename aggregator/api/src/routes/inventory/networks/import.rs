@@ -5,32 +5,18 @@ use std::num::NonZeroUsize;
 use wardmesh_domain::state::inventory::bindings::{AddressTable, ENTRIES_PER_COMMAND_MAX};
 use wardmesh_inventory::networks::addresses::{Addresses, Entry, PER_MAC_DEFAULT};
 use wardmesh_inventory::networks::list;
+use wardmesh_model::inventory::networks::{AddressesImported, NetworksImported, SkippedEntry};
 
 use super::change::{Sites, difference};
 use crate::http::body::Table;
 use crate::http::table::TableParameters;
 use crate::query::inventory::networks::commit;
-use crate::query::table::TableLayout;
+use crate::query::table::table_layout;
 use crate::routes::prelude::*;
 
 operations! {
     POST "/api/v1/networks/import" => networks: PLAN, Sites, Page, Seconds, Never, Bearer;
     POST "/api/v1/networks/addresses/import" => addresses: PLAN, Tenant, Page, Seconds, Never, Bearer;
-}
-
-/// Result of a network import.
-#[derive(Debug, Serialize, ToSchema)]
-struct NetworksImported {
-    /// Whether this was a dry run that changed nothing.
-    dry_run: bool,
-    /// Number of networks that were not configured before.
-    created: usize,
-    /// Number of networks with changed values.
-    updated: usize,
-    /// Number of networks that already had these values.
-    unchanged: usize,
-    #[serde(flatten)]
-    layout: TableLayout,
 }
 
 /// Import site networks from CSV
@@ -54,32 +40,9 @@ async fn networks(api: Api, asked: Asked, Table(text): Table) -> Reply {
     let (change, created) = difference(&api.view(&asked), &drafts);
     let (updated, unchanged) = (change.set.len() - created, drafts.len() - change.set.len());
     let index = commit(&api, &asked, String::new(), change, dry_run).await?;
-    let view = NetworksImported { dry_run, created, updated, unchanged, layout: layout.into() };
+    let view =
+        NetworksImported { dry_run, created, updated, unchanged, layout: table_layout(layout) };
     Ok(applied_at(index, Json(view).into_response()))
-}
-
-/// Result of an ARP or lease table import.
-#[derive(Debug, Serialize, ToSchema)]
-struct AddressesImported {
-    /// Whether this was a dry run that changed nothing.
-    dry_run: bool,
-    /// Number of IP addresses bound to a MAC address.
-    bound: usize,
-    /// Number of bindings that an earlier import made.
-    unchanged: usize,
-    #[serde(flatten)]
-    layout: TableLayout,
-    /// Invalid, incomplete, expired, conflicting and proxy ARP entries.
-    skipped: Vec<SkippedEntry>,
-}
-
-/// An entry that was not imported.
-#[derive(Debug, Serialize, ToSchema)]
-pub(super) struct SkippedEntry {
-    /// Line in the file, counted from 1.
-    pub(super) line: usize,
-    /// The reason.
-    pub(super) reason: String,
 }
 
 /// Import an ARP or DHCP lease table
@@ -128,7 +91,7 @@ async fn addresses(api: Api, asked: Asked, Table(text): Table) -> Reply {
         dry_run,
         bound: entries.len(),
         unchanged,
-        layout: layout.into(),
+        layout: table_layout(layout),
         skipped,
     };
     Ok(applied_at(index, Json(view).into_response()))

@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use wardmesh_domain::state::inventory::attachments::{PORTS_PER_COMMAND_MAX, PortTable};
 use wardmesh_domain::state::inventory::switches::{Poll, SwitchLocation};
 use wardmesh_inventory::networks::ports::Ports;
+use wardmesh_model::inventory::networks::{
+    NewSwitchLocation, PortsImported, SkippedEntry, SwitchView,
+};
 
 use super::change::Sites;
-use super::import::SkippedEntry;
 use crate::http::body::Table;
 use crate::query::propose::label;
 use crate::routes::prelude::*;
@@ -16,26 +18,6 @@ operations! {
     GET "/api/v1/networks/switches" => list: SEE, Sites, Page, Seconds, List, Bearer;
     POST "/api/v1/networks/switches" => locate: LABEL, Sites, Page, Seconds, Never, Bearer;
     POST "/api/v1/networks/ports/import" => import: PLAN, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// A switch, router, wireless controller or access point that is polled or has a location.
-#[derive(Clone, Debug, Default, Serialize, ToSchema)]
-#[schema(as = Switch)]
-pub(super) struct SwitchView {
-    /// Site ID.
-    site: String,
-    /// Its name, or else its address.
-    name: String,
-    /// The address that is polled.
-    address: Option<String>,
-    /// The ward or room that its devices inherit.
-    location: Option<String>,
-    /// Time of the latest poll.
-    polled_at: Option<String>,
-    /// MAC addresses on its access ports or access points, at the latest successful poll.
-    stations: Option<u32>,
-    /// Why the latest poll failed or was incomplete.
-    fault: Option<String>,
 }
 
 /// List switches
@@ -94,18 +76,6 @@ fn all(state: &crate::query::view::View<'_>) -> BTreeMap<String, SwitchView> {
     all
 }
 
-/// The location of a switch or an access point.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct NewSwitchLocation {
-    /// Site ID. Optional if there is only one.
-    site: Option<String>,
-    /// Its name or address, as in a device's attachment.
-    name: String,
-    /// A ward or room. `null` removes it, and the record of a poll of this address.
-    location: Option<String>,
-}
-
 /// Set the location of a switch or an access point
 ///
 /// Its devices inherit it, unless they have a location of their own.
@@ -128,21 +98,6 @@ async fn locate(api: Api, asked: Asked, Body(new): Body<NewSwitchLocation>) -> R
     let intent =
         Intent::LocateSwitch((site.clone(), (name, label("/location", new.location.as_deref())?)));
     commit(&api, &asked, "", intent, ("site", site.to_string())).await
-}
-
-/// Result of an import of MAC address tables.
-#[derive(Debug, Serialize, ToSchema)]
-struct PortsImported {
-    /// Whether this was a dry run that changed nothing.
-    dry_run: bool,
-    /// Number of MAC addresses that were given a port.
-    attached: usize,
-    /// The ports that lead to another switch, each with its number of addresses. These get no attachment.
-    uplinks: BTreeMap<String, usize>,
-    /// Number of the switches' own and group addresses.
-    internal: usize,
-    /// Lines with a MAC address that could not be read.
-    skipped: Vec<SkippedEntry>,
 }
 
 /// Import MAC address tables

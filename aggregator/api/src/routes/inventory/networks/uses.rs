@@ -2,9 +2,11 @@
 
 use wardmesh_domain::documents::AddressUse;
 use wardmesh_inventory::uses::Use;
+use wardmesh_model::choices::AddressUses;
+use wardmesh_model::inventory::networks::{NewUse, UseView};
 
 use super::change::Sites;
-use crate::http::choices::{AddressUses, not_among};
+use crate::http::choices::not_among;
 use crate::http::reuse::reused;
 use crate::query::inventory::uses::{self, Entry};
 use crate::routes::prelude::*;
@@ -15,39 +17,15 @@ operations! {
     DELETE "/api/v1/networks/uses" => remove: PLAN, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// A declared use, or an address that traffic shows to be shared.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = AddressUse)]
-struct UseView {
-    /// Site ID.
-    site: String,
-    /// IP address, prefix or MAC address.
-    address: String,
-    /// Use of the address.
-    #[serde(rename = "use")]
-    #[schema(inline, value_type = AddressUses)]
-    kind: &'static str,
-    /// Standing: `suspected`, `established` or `declared`.
-    standing: &'static str,
-    /// Signs of this use.
-    evidence: Vec<&'static str>,
-    /// ID of the device at the address; null for a declaration.
-    device: Option<String>,
-    /// Name of that device.
-    device_name: Option<String>,
-}
-
-impl UseView {
-    fn of(entry: &Entry) -> Self {
-        Self {
-            site: entry.site.to_string(),
-            address: entry.address.to_string(),
-            kind: entry.kind.as_str(),
-            standing: entry.standing.as_str(),
-            evidence: entry.evidence.iter().map(|sign| sign.text()).collect(),
-            device: entry.device.as_ref().map(|device| device.id.to_string()),
-            device_name: entry.device.as_ref().map(|device| device.name.clone()),
-        }
+fn use_view(entry: &Entry) -> UseView {
+    UseView {
+        site: entry.site.to_string(),
+        address: entry.address.to_string(),
+        kind: entry.kind.as_str(),
+        standing: entry.standing.as_str(),
+        evidence: entry.evidence.iter().map(|sign| sign.text()).collect(),
+        device: entry.device.as_ref().map(|device| device.id.to_string()),
+        device_name: entry.device.as_ref().map(|device| device.name.clone()),
     }
 }
 
@@ -73,27 +51,9 @@ async fn answer(api: Api, request: ListRequest) -> Reply {
         let view = api.pinned_for(&request.asked);
         let mut all = uses::list(&view, &sites)?;
         all.sort_by_cached_key(key);
-        request.answer(&view, all.into_iter(), key, UseView::of)
+        request.answer(&view, all.into_iter(), key, use_view)
     })
     .await?
-}
-
-/// A use to declare.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewUse {
-    /// Site ID. Optional if there is only one site.
-    site: Option<String>,
-    /// IP address, prefix or MAC address.
-    #[schema(example = "10.8.0.0/24")]
-    address: String,
-    /// Use of the address.
-    #[serde(rename = "use")]
-    #[schema(inline, value_type = AddressUses)]
-    kind: String,
-    /// Reason for the audit log, at most 1,000 bytes.
-    #[serde(default)]
-    reason: String,
 }
 
 /// Declare the use of an address
@@ -111,7 +71,7 @@ async fn set(api: Api, asked: Asked, Body(new): Body<NewUse>) -> Reply {
     let site = site.map_err(|cause| Problem::field("/site", cause))?;
     let reason = reason(&new.reason, false)?;
     let index = uses::declare(&api, &asked, &site, address, Some(kind), reason).await?;
-    let view = UseView::of(&AddressUse::new(site, address, kind).into());
+    let view = use_view(&AddressUse::new(site, address, kind).into());
     Ok(applied_at(index, Json(view).into_response()))
 }
 

@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use wardmesh_inventory::utilisation::{BEDSIDE, Calendar, DAYS, Load, Signal, current};
+use wardmesh_model::inventory::utilisation::{DayOfUse, UseTotals, Utilisation, WeekdayUse};
+use wardmesh_query::inventory::utilisation::named_unit;
 use wardmesh_store::rollups::HourOfUse;
 
 use super::{CalendarParameters, calendar};
-use crate::query::inventory::utilisation::{NamedUnit, QuietWindow, Unit, windows};
+use crate::query::inventory::utilisation::{Unit, windows};
 use crate::routes::prelude::*;
 
 const ONLINE: Duration = Duration::from_mins(15);
@@ -16,71 +18,10 @@ operations! {
     GET "/api/v1/devices/{id}/utilisation" => one: SEE, Sites, Scan, Seconds, Never, Bearer;
 }
 
-/// A device's use.
-#[derive(Debug, Serialize, ToSchema)]
-struct Utilisation {
-    /// The device.
-    device: NamedUnit,
-    /// Whether a sensor saw it in the last 15 minutes.
-    online: bool,
-    /// Time when a sensor last saw it.
-    last_seen: String,
-    /// `in-use`, `idle` or `unknown`.
-    state: &'static str,
-    /// The grounds for `state`.
-    reason: String,
-    /// What shows its use: `examinations`, `infusions` or `measurements`. Null if its class is not measured.
-    signal: Option<&'static str>,
-    /// Start of the history.
-    since: String,
-    /// Time zone of `week`, `days` and `quietest`.
-    tz: String,
-    #[serde(flatten)]
-    totals: UseTotals,
-    /// The days from Monday to Sunday.
-    week: Vec<WeekdayUse>,
-    /// The dates with observed minutes.
-    days: Vec<DayOfUse>,
-    /// Its quietest spans of two hours.
-    quietest: Vec<QuietWindow>,
-    /// A warning to show with the answer.
-    caution: &'static str,
-}
-
-#[derive(Debug, Default, Serialize, ToSchema)]
-struct UseTotals {
-    /// Minutes for which its use is known.
-    observed_minutes: u64,
-    /// Minutes in use.
-    minutes_in_use: u64,
-    /// Examinations, or an analyser's orders.
-    examinations: u64,
-}
-
-impl UseTotals {
-    fn add(&mut self, hour: &HourOfUse) {
-        self.observed_minutes += u64::from(hour.observed);
-        self.minutes_in_use += u64::from(hour.in_use);
-        self.examinations += u64::from(hour.examinations);
-    }
-}
-
-/// A day of the week.
-#[derive(Debug, Serialize, ToSchema)]
-struct WeekdayUse {
-    /// Such as `Mon`.
-    day: &'static str,
-    /// The mean minutes in use for each of its 24 hours, rounded up; null if the hour was never observed.
-    minutes: Vec<Option<u16>>,
-}
-
-/// One date's totals.
-#[derive(Debug, Serialize, ToSchema)]
-struct DayOfUse {
-    /// Local date.
-    date: String,
-    #[serde(flatten)]
-    totals: UseTotals,
+fn add_use_totals(totals: &mut UseTotals, hour: &HourOfUse) {
+    totals.observed_minutes += u64::from(hour.observed);
+    totals.minutes_in_use += u64::from(hour.in_use);
+    totals.examinations += u64::from(hour.examinations);
 }
 
 fn reason(signal: Option<Signal>, is_hidden: bool, hours: &[HourOfUse]) -> &'static str {
@@ -113,7 +54,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
         (
             view.at(),
             view.applied(),
-            NamedUnit::of(&device),
+            named_unit(&device),
             device.last_seen,
             Unit::of(&view, &device, &packs.knowledge),
         )
@@ -146,8 +87,8 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
         let (week, mut totals, mut days) =
             (calendar.week(&hours), UseTotals::default(), BTreeMap::<_, UseTotals>::new());
         for (at, hour) in hours.iter().enumerate().filter(|(_, hour)| hour.observed > 0) {
-            totals.add(hour);
-            days.entry(calendar.date(at)).or_default().add(hour);
+            add_use_totals(&mut totals, hour);
+            add_use_totals(days.entry(calendar.date(at)).or_default(), hour);
         }
         let loads = week.map(|slot| {
             let mut load = Load::default();

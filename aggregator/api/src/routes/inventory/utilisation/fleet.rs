@@ -5,13 +5,15 @@ use std::collections::BTreeMap;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_inventory::utilisation::{BEDSIDE, Fleet, OBSERVED_MINUTES_MIN, Signal, Verdict};
+use wardmesh_model::envelope::Meta;
+use wardmesh_model::inventory::utilisation::FleetUse;
+use wardmesh_query::inventory::utilisation::named_unit;
 
 use super::{CalendarParameters, calendar};
 use crate::http::choices::FleetAxes;
-use crate::http::page::Meta;
 use crate::http::reuse::reused;
 use crate::http::traffic::ranked;
-use crate::query::inventory::utilisation::{NamedUnit, Unit};
+use crate::query::inventory::utilisation::Unit;
 use crate::query::long_reads::visible_devices;
 use crate::routes::prelude::*;
 
@@ -19,41 +21,6 @@ const NAMED_MAX: usize = 1_000;
 
 operations! {
     GET "/api/v1/utilisation" => list: SEE, Sites, Scan, Seconds, List, Bearer;
-}
-
-/// The units of one model or class, or of one class at one site.
-#[derive(Clone, Debug, Default, Serialize, ToSchema)]
-struct FleetUse {
-    /// Site ID, with `by=site`.
-    site: Option<String>,
-    /// Device class.
-    class: String,
-    /// Vendor, with `by=model` and if it is known.
-    vendor: Option<String>,
-    /// Model, with `by=model` and if it is known.
-    model: Option<String>,
-    /// Units that were seen in the span.
-    units: u32,
-    /// Units that were in use at least once.
-    used: u32,
-    /// Units that were never in use, and were observed idle for at least half of the span.
-    never_used: u32,
-    /// Units that were observed too little to tell. They may have been in use at the peak.
-    unknown: u32,
-    /// The most units that were in use within one hour; null if no use was seen.
-    peak: Option<u32>,
-    /// Start of the latest such hour.
-    peak_at: Option<String>,
-    /// Minutes in use, as a percentage of the observed minutes; null below four observed hours for each used unit.
-    percent_in_use: Option<u64>,
-    /// Observed minutes, as a percentage of all units' minutes.
-    percent_observed: u64,
-    /// Examinations, or analysers' orders.
-    examinations: u64,
-    /// The first 1,000 units that were never used.
-    never_used_units: Vec<NamedUnit>,
-    /// A warning to show with the answer.
-    caution: &'static str,
 }
 
 fn site_of(device: &Device) -> Option<&SiteId> {
@@ -128,7 +95,7 @@ async fn answer(api: Api, request: ListRequest) -> Reply {
                 fleets.len() - 1
             });
             units.push(Unit::of(&api.view_of(&principal), &device, &packs.knowledge));
-            members.push((number, NamedUnit::of(&device)));
+            members.push((number, named_unit(&device)));
         }
         api.hours_of_use(&principal, &calendar, &units, |at, hours, _| {
             let (number, name) = &members[at];

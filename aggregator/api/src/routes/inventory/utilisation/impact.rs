@@ -1,7 +1,9 @@
 //! `/impact`: the medical devices that would lose a server, switch or access point.
 
+use wardmesh_model::inventory::impact::Impact;
+
 use super::{CalendarParameters, calendar};
-use crate::query::inventory::impact::{Impact, Outage, assess};
+use crate::query::inventory::impact::{Outage, assess};
 use crate::routes::prelude::*;
 
 operations! {

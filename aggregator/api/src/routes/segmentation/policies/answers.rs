@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use wardmesh_model::segmentation::policies::PolicyView;
+use wardmesh_model::segmentation::policies::answers::AnswerPolicy;
 use wardmesh_segmentation::answers::changes_rules;
 
 use super::changed;
-use super::view::PolicyView;
 use crate::routes::prelude::*;
 
 operations! {
@@ -21,22 +22,6 @@ pub(super) fn first_change(answers: &BTreeMap<String, String>) -> Result<Option<
         }
     }
     Ok(first)
-}
-
-/// Answers to the questions of one site.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct AnswerPolicy {
-    /// Site ID.
-    site: String,
-    /// The revision whose questions were read. The request fails if it is no longer the latest.
-    revision: Option<u64>,
-    /// By question ID. For a need: `yes`, `yes:PREFIX,PREFIX`, `not-needed`, `covered` or `open`.
-    /// For a network: `network`, `hosts` or `open`. For a name: `internet`, `hosts` or `open`.
-    answers: BTreeMap<String, String>,
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
 }
 
 /// Answer the questions of a policy's approval at one site

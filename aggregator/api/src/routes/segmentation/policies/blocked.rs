@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use wardmesh_model::segmentation::policies::PolicyView;
+use wardmesh_model::segmentation::policies::blocked::{AllowCalls, BlockedCalls, RuleUse};
 use wardmesh_segmentation::blocked::{Group, groups};
 use wardmesh_segmentation::site::Site;
 use wardmesh_segmentation::traffic::History;
 
 use super::save;
-use super::view::PolicyView;
 use crate::http::reuse::reused;
 use crate::query::segmentation::policy_changes::Traffic;
 use crate::query::segmentation::rule_uses::RuleUses;
@@ -20,56 +21,23 @@ operations! {
     GET "/api/v1/policies/{name}/rules" => list_rules: SEE, Sites, Scan, Seconds, List, Bearer;
 }
 
-/// The blocked calls of one service between the devices and one network.
-#[derive(Debug, Serialize, ToSchema)]
-struct BlockedCalls {
-    /// Identifies them at their site.
-    id: String,
-    /// Site ID.
-    site: String,
-    /// `interruption` or `violation`, after the finding that they raise, or `stopped` for a stranger's or a covered computer's.
-    verdict: &'static str,
-    /// The reason to take an interruption for care, or that the calls are a computer's.
-    reason: Option<&'static str>,
-    /// `outbound` if a device called, else `inbound`.
-    direction: String,
-    /// Such as `tcp 4601`.
-    service: String,
-    /// The peers' subnet.
-    network: String,
-    /// Its name, or else its prefix.
-    network_name: String,
-    /// The peers' addresses.
-    peers: Vec<String>,
-    /// Their names, in the same order.
-    peer_names: Vec<String>,
-    /// Number of the policy's devices.
-    devices: usize,
-    /// Time of the last packet.
-    last_seen: String,
-    /// The entry that blocks them.
-    entry: String,
-}
-
-impl BlockedCalls {
-    fn of(group: &Group<'_>, history: &History<'_>) -> Self {
-        let key = group.key;
-        let peers = group.peers(history);
-        Self {
-            id: key.id(),
-            site: history.site.id.to_string(),
-            verdict: key.verdict.as_str(),
-            reason: group.reason,
-            direction: key.direction.to_string(),
-            service: key.service.to_string(),
-            network: key.network.to_string(),
-            network_name: history.site.network_name(key.network),
-            peers: peers.keys().map(ToString::to_string).collect(),
-            peer_names: peers.into_values().collect(),
-            devices: group.devices().len(),
-            last_seen: time(group.last_seen()),
-            entry: group.entry.clone(),
-        }
+fn blocked_calls(group: &Group<'_>, history: &History<'_>) -> BlockedCalls {
+    let key = group.key;
+    let peers = group.peers(history);
+    BlockedCalls {
+        id: key.id(),
+        site: history.site.id.to_string(),
+        verdict: key.verdict.as_str(),
+        reason: group.reason,
+        direction: key.direction.to_string(),
+        service: key.service.to_string(),
+        network: key.network.to_string(),
+        network_name: history.site.network_name(key.network),
+        peers: peers.keys().map(ToString::to_string).collect(),
+        peer_names: peers.into_values().collect(),
+        devices: group.devices().len(),
+        last_seen: time(group.last_seen()),
+        entry: group.entry.clone(),
     }
 }
 
@@ -96,7 +64,7 @@ async fn list(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply
         for history in histories {
             let own = deployments.get(&history.site.id).map(|one| groups(one, history));
             for group in own.unwrap_or_default() {
-                let row = BlockedCalls::of(&group, history);
+                let row = blocked_calls(&group, history);
                 let rank = group.key.verdict as u8;
                 let key = format!("{rank} {} {} {} {}", row.site, row.network, row.service, row.id);
                 rows.insert(key.into_bytes(), row);
@@ -106,19 +74,6 @@ async fn list(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply
     };
     let rows = api.study(asked, extent, select, work).await?;
     request.answer(&api.view(asked), rows.iter(), |(key, _)| key.to_vec(), |(_, row)| *row)
-}
-
-/// The blocked calls to allow.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct AllowCalls {
-    /// Site ID.
-    site: String,
-    /// Their ID in the list of blocked calls.
-    call: String,
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
 }
 
 /// Propose the smallest revision that lets some blocked calls pass
@@ -138,17 +93,6 @@ async fn allow(
     let site = api.site_named(&asked, &wanted.site)?;
     let (latest, draft) = api.allowance(&asked, &name, site, wanted.call, Traffic::Listed).await?;
     save(&api, &asked, (&name, Some(latest)), draft, &wanted.reason).await
-}
-
-/// One entry of a policy.
-#[derive(Debug, Serialize, ToSchema)]
-struct RuleUse {
-    /// Its position, from 1.
-    number: u32,
-    /// Such as `allow outbound role:pacs tcp 104`.
-    entry: String,
-    /// Time of the last recorded packet that it decides on; null if there is none.
-    last_used: Option<String>,
 }
 
 /// List a policy's rules with the time of their last use

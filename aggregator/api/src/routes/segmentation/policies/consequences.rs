@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use wardmesh_model::segmentation::policies::consequences::FindingConsequences;
 use wardmesh_segmentation::traffic::History;
 
 use crate::query::segmentation::policies::block_refusal;
@@ -9,50 +10,6 @@ use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/findings/{id}/consequences" => get: SEE, Sites, Scan, Seconds, Never, Bearer;
-}
-
-/// The effects of responding to a finding, at all of its sites.
-#[derive(ToSchema)]
-#[expect(dead_code, reason = "describes `Consequences`")]
-struct FindingConsequences {
-    /// The finding's own site; for an incident, that of its gravest step.
-    site: String,
-    /// Why no block can be proposed without a choice.
-    refusal: Option<String>,
-    /// The acting hosts that care depends on, each with the reason.
-    cautions: Vec<String>,
-    /// The hosts that a block would name.
-    blocked: Vec<String>,
-    /// Number of devices that it would protect.
-    protected_count: usize,
-    /// IDs of the findings whose every target it would cut off.
-    cut: Vec<String>,
-    /// IDs of those of which it would cut off some targets.
-    partly_cut: Vec<String>,
-    /// Protected devices that a blocked host used before the first step.
-    usual_cut: Vec<String>,
-    /// The blocked hosts' own subnets, within which nothing is cut.
-    subnets: Vec<String>,
-    /// Medical devices that were not reached, but call a server that was.
-    dependents: Vec<DependentDevices>,
-    /// Care areas or locations of the reached and the dependent medical devices.
-    care_areas: Vec<String>,
-}
-
-/// The medical devices of one class that call a server.
-#[derive(ToSchema)]
-#[expect(dead_code, reason = "describes `Dependents`")]
-struct DependentDevices {
-    /// The server's device ID.
-    server: String,
-    /// Their class.
-    class: String,
-    /// Their number.
-    count: usize,
-    /// Whether any of them supports life.
-    life_support: bool,
-    /// Their care areas or locations.
-    care_areas: Vec<String>,
 }
 
 /// Preview a finding's block and the care that is at stake

@@ -1,6 +1,7 @@
 //! `/sites/{id}/do-not-block`: hosts that every policy allows.
 
 use wardmesh_domain::state::resources::segmentation::{Exemption, Prefix};
+use wardmesh_model::segmentation::policies::exempt::{ChangeDoNotBlock, DoNotBlock};
 
 use crate::routes::prelude::*;
 
@@ -9,21 +10,10 @@ operations! {
     POST "/api/v1/sites/{id}/do-not-block" => change: APPROVE, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// A site's do-not-block list. Central stations are exempt without being listed.
-#[derive(Debug, Serialize, ToSchema)]
-struct DoNotBlock {
-    /// Site ID.
-    site: String,
-    /// Addresses and prefixes.
-    addresses: Vec<String>,
-}
-
-impl DoNotBlock {
-    fn of(state: &View<'_>, site: &SiteId) -> Self {
-        Self {
-            site: site.to_string(),
-            addresses: state.do_not_block(site).iter().map(ToString::to_string).collect(),
-        }
+fn do_not_block(state: &View<'_>, site: &SiteId) -> DoNotBlock {
+    DoNotBlock {
+        site: site.to_string(),
+        addresses: state.do_not_block(site).iter().map(ToString::to_string).collect(),
     }
 }
 
@@ -35,24 +25,7 @@ async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let site = api.site_named(&asked, &id)?;
     let state = api.view(&asked);
-    Ok(fresh.one(state.applied(), DoNotBlock::of(&state, &site)))
-}
-
-/// A change to a do-not-block list.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct ChangeDoNotBlock {
-    /// Addresses and prefixes to add.
-    #[serde(default)]
-    #[schema(value_type = Vec<String>)]
-    add: Vec<Prefix>,
-    /// Addresses and prefixes to remove.
-    #[serde(default)]
-    #[schema(value_type = Vec<String>)]
-    remove: Vec<Prefix>,
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
+    Ok(fresh.one(state.applied(), do_not_block(&state, &site)))
 }
 
 /// Change a site's do-not-block list
@@ -78,5 +51,5 @@ async fn change(
     let (receipt, index) = api.decide(&asked, reason(&new.reason, false)?, intent).await?;
     decided(receipt, "site", &site)?;
     api.applied_here(index, WAIT_DEFAULT).await?;
-    Ok(applied_at(index, Json(DoNotBlock::of(&api.view(&asked), &site)).into_response()))
+    Ok(applied_at(index, Json(do_not_block(&api.view(&asked), &site)).into_response()))
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use axum::http::header;
+use wardmesh_model::segmentation::policies::export::{PolicyProbe, PolicyProbes};
 use wardmesh_segmentation::probes::probes;
 use wardmesh_segmentation::rulesets::{Format, Options};
 
@@ -101,30 +102,6 @@ async fn export(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let revision = parameters.read("revision")?;
     let format = request.format;
     Ok(answer(format, api.export_policy(&asked, &name, revision, site, request).await?))
-}
-
-/// A connection to test exported rules with.
-#[derive(Debug, Serialize, ToSchema)]
-struct PolicyProbe {
-    /// Whether it is a generated stranger's and must be dropped. The others were recorded and must pass.
-    stranger: bool,
-    /// Client address.
-    source: String,
-    /// Server address.
-    destination: String,
-    /// `tcp` or `udp`.
-    protocol: String,
-    /// Server port.
-    port: u16,
-}
-
-/// The test connections of one revision at one site.
-#[derive(Debug, Serialize, ToSchema)]
-struct PolicyProbes {
-    /// Revision that they belong to.
-    revision: u64,
-    /// The connections.
-    probes: Vec<PolicyProbe>,
 }
 
 /// Get connections to test a virtual patch with

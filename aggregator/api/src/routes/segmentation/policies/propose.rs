@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use wardmesh_domain::state::resources::segmentation::{Definition, Ports, Prefix};
 use wardmesh_inventory::classify::Knowledge;
+use wardmesh_model::segmentation::policies::PolicyView;
+use wardmesh_model::segmentation::policies::propose::{LearnPolicy, NewPatch};
 use wardmesh_segmentation::diff::warn_of_changes;
 use wardmesh_segmentation::learn::keep_decisions;
 use wardmesh_segmentation::level::Level;
@@ -15,8 +17,6 @@ use wardmesh_segmentation::traffic::History;
 
 use super::save;
 use super::set::check_selector;
-use super::view::PolicyView;
-use crate::http::choices::PolicyLevels;
 use crate::query::segmentation::patches::{PatchDraft, PatchRequest};
 use crate::query::segmentation::policies::refusal;
 use crate::routes::prelude::*;
@@ -26,79 +26,46 @@ operations! {
     POST "/api/v1/patches" => create_patch: JUDGE, Tenant, Scan, Seconds, Never, Bearer;
 }
 
-/// The devices and the traffic to learn from. It needs `networks`, or at least one of `class`, `vendor` and `model`.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
-struct LearnPolicy {
-    /// Device class, with its subclasses.
-    class: Option<String>,
-    /// Vendor.
-    vendor: Option<String>,
-    /// Model.
-    model: Option<String>,
-    /// Prefixes to cover at `site`, with every host in them. The level is then `contain` or `boundary`.
-    #[schema(value_type = Vec<String>)]
-    networks: Vec<Prefix>,
-    /// Addresses or prefixes within them to leave uncovered.
-    #[schema(value_type = Vec<String>)]
-    except: Vec<Prefix>,
-    /// The traffic to allow beside the learned services. Start with `contain`, and go on to `boundary`.
-    #[schema(value_type = Option<PolicyLevels>, inline)]
-    level: Option<String>,
-    /// Site ID; by default all sites.
-    site: Option<String>,
-    /// Start of the traffic, in RFC 3339 or as `-14d`; by default all history.
-    since: Option<String>,
-    /// End of the traffic.
-    until: Option<String>,
-    /// Reason for the audit log.
-    reason: String,
+fn learned_level(policy: &LearnPolicy) -> Result<Level, Problem> {
+    let is_by_network = !policy.networks.is_empty();
+    let level = match &policy.level {
+        Some(name) => name.parse().map_err(|cause: String| Problem::field("/level", cause))?,
+        None => Level::Contain,
+    };
+    if is_by_network && !level.suits_networks() {
+        return Err(Problem::field("/level", "networks take the level contain or boundary"));
+    }
+    Ok(level)
 }
 
-impl LearnPolicy {
-    fn level(&self) -> Result<Level, Problem> {
-        let is_by_network = !self.networks.is_empty();
-        let level = match &self.level {
-            Some(name) => name.parse().map_err(|cause: String| Problem::field("/level", cause))?,
-            None => Level::Contain,
-        };
-        if is_by_network && !level.suits_networks() {
-            return Err(Problem::field("/level", "networks take the level contain or boundary"));
+/// A definition that only selects hosts. The networks that an `earlier` revision covers at other sites stay.
+fn learned_selector(
+    policy: &LearnPolicy,
+    earlier: Option<&Definition>,
+    knowledge: &Knowledge,
+) -> Result<Definition, Problem> {
+    let mut selector = Definition {
+        class: policy.class.clone(),
+        vendor: policy.vendor.clone(),
+        model: policy.model.clone(),
+        ..Definition::default()
+    };
+    if policy.networks.is_empty() {
+        if !policy.except.is_empty() {
+            return Err(Problem::field("/except", "exceptions need networks"));
         }
-        Ok(level)
+        let class = policy.class.as_deref().unwrap_or_default().to_lowercase();
+        let below =
+            knowledge.class_names().filter(|name| *name != class && knowledge.is_a(name, &class));
+        selector.select_subclasses(Vec::from_iter(BTreeSet::from_iter(below.map(str::to_owned))));
+        return Ok(selector);
     }
-
-    /// A definition that only selects hosts. The networks that an `earlier` revision covers at other sites stay.
-    fn selector(
-        &self,
-        earlier: Option<&Definition>,
-        knowledge: &Knowledge,
-    ) -> Result<Definition, Problem> {
-        let mut selector = Definition {
-            class: self.class.clone(),
-            vendor: self.vendor.clone(),
-            model: self.model.clone(),
-            ..Definition::default()
-        };
-        if self.networks.is_empty() {
-            if !self.except.is_empty() {
-                return Err(Problem::field("/except", "exceptions need networks"));
-            }
-            let class = self.class.as_deref().unwrap_or_default().to_lowercase();
-            let below = knowledge
-                .class_names()
-                .filter(|name| *name != class && knowledge.is_a(name, &class));
-            selector
-                .select_subclasses(Vec::from_iter(BTreeSet::from_iter(below.map(str::to_owned))));
-            return Ok(selector);
-        }
-        if selector.selectors().next().is_some() {
-            return Err(Problem::field("/networks", "networks exclude a class, vendor and model"));
-        }
-        let site =
-            self.site.as_deref().ok_or_else(|| Problem::field("/site", "networks need a site"))?;
-        Ok(networks::selector(site, self.networks.clone(), self.except.clone(), earlier))
+    if selector.selectors().next().is_some() {
+        return Err(Problem::field("/networks", "networks exclude a class, vendor and model"));
     }
+    let site =
+        policy.site.as_deref().ok_or_else(|| Problem::field("/site", "networks need a site"))?;
+    Ok(networks::selector(site, policy.networks.clone(), policy.except.clone(), earlier))
 }
 
 /// Learn a draft from recorded traffic
@@ -116,10 +83,10 @@ async fn learn(
 ) -> Reply {
     api.prepare_policies(&asked).await?;
     new.site.iter().try_for_each(|site| api.site_named(&asked, site).map(drop))?;
-    let level = new.level()?;
+    let level = learned_level(&new)?;
     let old = api.policy(&asked, &name, None).ok();
     let earlier = old.as_ref().map(|one| &one.content.definition);
-    let selector = new.selector(earlier, &api.packs(&asked).await?.knowledge)?;
+    let selector = learned_selector(&new, earlier, &api.packs(&asked).await?.knowledge)?;
     check_selector(&api, &asked, &selector).await?;
     // The sites of a network policy share its entries, so it learns from all of them.
     let site = new.site.as_deref().filter(|_| selector.bindings.len() <= 1);
@@ -147,30 +114,6 @@ async fn learn(
     }
     draft.definition.check().map_err(refusal)?;
     save(&api, &asked, (&name, None), draft, &new.reason).await
-}
-
-/// A virtual patch to propose.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewPatch {
-    /// Advisory ID, or a CVE that only one advisory names.
-    advisory: String,
-    /// Site ID; by default all sites.
-    site: Option<String>,
-    /// Start of the traffic, in RFC 3339 or as `-14d`; by default all history.
-    since: Option<String>,
-    /// End of the traffic.
-    until: Option<String>,
-    /// Restrict only these TCP and UDP ports or ranges.
-    #[serde(default)]
-    #[schema(value_type = Vec<String>)]
-    ports: Vec<Ports>,
-    /// Restrict every port, even if the advisory names a service.
-    #[serde(default)]
-    all_ports: bool,
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
 }
 
 /// Propose a virtual patch for an advisory

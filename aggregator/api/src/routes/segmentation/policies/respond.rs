@@ -7,11 +7,12 @@ use wardmesh_common::id::SiteId;
 use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::span;
 use wardmesh_domain::state::detection::findings::Finding;
+use wardmesh_model::segmentation::policies::PolicyView;
+use wardmesh_model::segmentation::policies::respond::{NewAllowance, NewBlock};
 use wardmesh_segmentation::allow;
 use wardmesh_segmentation::block::Block;
 
 use super::save;
-use super::view::PolicyView;
 use crate::query::segmentation::policies::{block_refusal, refusal};
 use crate::query::segmentation::policy_changes::Traffic;
 use crate::routes::prelude::*;
@@ -37,19 +38,6 @@ async fn finding_at_site(api: &Api, asked: &Asked, id: &str) -> Result<(Finding,
         return Err(refusal(reason).into());
     }
     Ok((Finding::clone(&finding), finding.sites.first().ok_or_else(missing)?.clone()))
-}
-
-/// A block to propose.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
-struct NewBlock {
-    /// Lifetime, such as `4h`; by default 24 hours and at most 30 days.
-    duration: Option<String>,
-    /// Address to block instead of the finding's offender, or beside those that are blocked already.
-    #[schema(value_type = Option<String>)]
-    peer: Option<IpAddr>,
-    /// Reason for the audit log.
-    reason: String,
 }
 
 /// Propose a time-limited block of a finding's offenders
@@ -82,14 +70,6 @@ async fn block(api: Api, Path(id): Path<String>, asked: Asked, Body(new): Body<N
     let block = Block { peer: new.peer, expires, earlier, is_earlier_approved, ..block };
     let draft = api.draft_block(&asked, &finding, block).await?;
     save(&api, &asked, (&name, Some(latest)), draft, &new.reason).await
-}
-
-/// A revision to propose.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
-struct NewAllowance {
-    /// Reason for the audit log.
-    reason: String,
 }
 
 /// Propose the smallest revision that lets a finding's blocked traffic pass

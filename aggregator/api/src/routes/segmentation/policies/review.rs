@@ -3,6 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use wardmesh_model::segmentation::policies::review::{
+    CareNetwork, HostDecision, NeedView, PolicyCaution, PolicyQuestion, ReviewView, ReviewedDevice,
+    SiteReview,
+};
 use wardmesh_segmentation::block::offenders_at;
 use wardmesh_segmentation::picture::{self, Access};
 use wardmesh_segmentation::review::hosts_before_and_after;
@@ -10,195 +14,63 @@ use wardmesh_segmentation::rulesets::Format;
 use wardmesh_segmentation::simulate::{Simulated, simulate};
 use wardmesh_segmentation::traffic::{History, RECOMMENDED_DAYS};
 
-use super::reach::{ReachGroup, ReachTable};
 use crate::routes::prelude::*;
+use crate::routes::segmentation::policies::reach::{reach_group, reach_table};
 
 operations! {
     GET "/api/v1/policies/{name}/review" => get: SEE, Sites, Scan, Seconds, Never, Bearer;
 }
 
-/// The facts to know before approving a policy. A patch and a block have only `cautions`.
-#[derive(Debug, Default, Serialize, ToSchema)]
-#[schema(as = PolicyReview)]
-pub(super) struct ReviewView {
-    /// The traffic that these classes may need although the history lacks it.
-    needs: Vec<NeedView>,
-    /// The care networks that the level `boundary` opens.
-    networks: Vec<CareNetwork>,
-    /// Hosts that a person must decide on.
-    decisions: Vec<HostDecision>,
-    /// The open needs, the networks in which only some hosts are allowed, and the names whose addresses move.
-    questions: Vec<PolicyQuestion>,
-    /// The other warnings about the rules.
-    cautions: Vec<PolicyCaution>,
-    /// The reach table; null in a simulation of several sites.
-    reach: Option<ReachTable>,
-}
-
-/// A need of a class.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = PolicyNeed)]
-struct NeedView {
-    /// Its name, such as `alarms`.
-    need: &'static str,
-    /// The question for clinical engineering.
-    question: &'static str,
-    /// The profile or standard that describes it.
-    source: &'static str,
-    /// `seen` in the history, `allowed` by the rules, or `open`.
-    status: &'static str,
-    /// For an open need, the hosts that serve it for other classes or sites.
-    hosts: Vec<String>,
-}
-
-/// A network that may use any port but those of administration.
-#[derive(Debug, Serialize, ToSchema)]
-struct CareNetwork {
-    /// Its prefix.
-    prefix: String,
-    /// Its hosts that are neither medical nor servers, each with its address and name.
-    other_hosts: Vec<String>,
-}
-
-/// A doubtful host.
-#[derive(Debug, Serialize, ToSchema)]
-struct HostDecision {
-    /// Its address.
-    address: String,
-    /// The doubt, whether the rules admit it, and the remedy.
-    reason: String,
-}
-
-/// A question whose answer can change the rules.
-#[derive(Debug, Serialize, ToSchema)]
-struct PolicyQuestion {
-    /// A need's name, a network's prefix, or `dns:NAME`.
-    id: String,
-    /// `need`, `network` or `name`.
-    kind: &'static str,
-    /// The question.
-    question: String,
-    /// The traffic that is blocked without an answer.
-    detail: String,
-    /// The addresses that the answer `yes` allows, unless it names others.
-    proposed: Vec<String>,
-}
-
-/// A warning about the rules.
-#[derive(Debug, Serialize, ToSchema)]
-struct PolicyCaution {
-    /// Such as `flat-network` or `ipv6-open`.
-    kind: &'static str,
-    /// Whether the rules leave open what they are meant to close.
-    severe: bool,
-    /// A few words.
-    headline: &'static str,
-    /// The whole text.
-    text: String,
-    /// The hosts, networks, services or formats that it is about.
-    hosts: Vec<String>,
-}
-
-impl ReviewView {
-    pub(super) fn of(simulated: &Simulated<'_>, history: &History<'_>, has_table: bool) -> Self {
-        let site = history.site;
-        let own = simulated.review.iter().flat_map(|review| &review.warnings);
-        let cautions = simulated.forecast.risks.iter().chain(own).filter(|one| !one.is_question());
-        let cautions = cautions.map(|one| PolicyCaution {
-            kind: one.name(),
-            severe: one.is_severe(),
-            headline: one.headline(),
-            text: one.text(&site.id),
-            hosts: one.hosts.clone(),
-        });
-        let mut cautions: Vec<_> = cautions.collect();
-        cautions.sort_by_key(|one| !one.severe);
-        let Some(review) = &simulated.review else { return Self { cautions, ..Self::default() } };
-        let needs = review.needs.iter().map(|one| NeedView {
-            need: &one.need.name,
-            question: &one.need.question,
-            source: &one.need.source,
-            status: one.status.as_str(),
-            hosts: one.hosts.iter().map(ToString::to_string).chain(one.elsewhere.clone()).collect(),
-        });
-        let networks = review.networks.iter().map(|(prefix, hosts)| CareNetwork {
-            prefix: prefix.to_string(),
-            other_hosts: hosts.clone(),
-        });
-        let decisions = review
-            .decisions
-            .iter()
-            .map(|(ip, reason)| HostDecision { address: ip.to_string(), reason: reason.clone() });
-        let questions = review.questions(site).into_iter().map(|one| PolicyQuestion {
-            id: one.id,
-            kind: one.kind,
-            question: one.text,
-            detail: one.detail,
-            proposed: one.proposed.iter().map(ToString::to_string).collect(),
-        });
-        Self {
-            needs: needs.collect(),
-            networks: networks.collect(),
-            decisions: decisions.collect(),
-            questions: questions.collect(),
-            cautions,
-            reach: has_table.then(|| ReachTable::of(&review.reach, site)),
-        }
+pub(super) fn review_view(
+    simulated: &Simulated<'_>,
+    history: &History<'_>,
+    has_table: bool,
+) -> ReviewView {
+    let site = history.site;
+    let own = simulated.review.iter().flat_map(|review| &review.warnings);
+    let cautions = simulated.forecast.risks.iter().chain(own).filter(|one| !one.is_question());
+    let cautions = cautions.map(|one| PolicyCaution {
+        kind: one.name(),
+        severe: one.is_severe(),
+        headline: one.headline(),
+        text: one.text(&site.id),
+        hosts: one.hosts.clone(),
+    });
+    let mut cautions: Vec<_> = cautions.collect();
+    cautions.sort_by_key(|one| !one.severe);
+    let Some(review) = &simulated.review else {
+        return ReviewView { cautions, ..ReviewView::default() };
+    };
+    let needs = review.needs.iter().map(|one| NeedView {
+        need: &one.need.name,
+        question: &one.need.question,
+        source: &one.need.source,
+        status: one.status.as_str(),
+        hosts: one.hosts.iter().map(ToString::to_string).chain(one.elsewhere.clone()).collect(),
+    });
+    let networks = review.networks.iter().map(|(prefix, hosts)| CareNetwork {
+        prefix: prefix.to_string(),
+        other_hosts: hosts.clone(),
+    });
+    let decisions = review
+        .decisions
+        .iter()
+        .map(|(ip, reason)| HostDecision { address: ip.to_string(), reason: reason.clone() });
+    let questions = review.questions(site).into_iter().map(|one| PolicyQuestion {
+        id: one.id,
+        kind: one.kind,
+        question: one.text,
+        detail: one.detail,
+        proposed: one.proposed.iter().map(ToString::to_string).collect(),
+    });
+    ReviewView {
+        needs: needs.collect(),
+        networks: networks.collect(),
+        decisions: decisions.collect(),
+        questions: questions.collect(),
+        cautions,
+        reach: has_table.then(|| reach_table(&review.reach, site)),
     }
-}
-
-/// A device that the rules apply to.
-#[derive(Debug, Serialize, ToSchema)]
-struct ReviewedDevice {
-    /// Device ID.
-    id: String,
-    /// Display name.
-    name: String,
-}
-
-/// One revision at one site, as its approval shows it.
-#[derive(Debug, Serialize, ToSchema)]
-struct SiteReview {
-    /// Site ID.
-    site: String,
-    /// Revision number.
-    revision: u64,
-    /// Whether the addresses are those of the recorded simulation, which an approval freezes. Otherwise they are today's.
-    simulated: bool,
-    /// Number of devices that the policy applies to.
-    devices: usize,
-    /// Those devices, by name.
-    subjects: Vec<ReviewedDevice>,
-    /// The addresses that a block cuts them off from, each with its host's name.
-    offenders: Vec<String>,
-    /// Whether a second approver is needed.
-    life_support: bool,
-    /// Number of recorded flows.
-    flows: u64,
-    /// Those of them that the rules block.
-    blocked: u64,
-    /// Those of these that were answered.
-    blocked_answered: u64,
-    /// Their connections, each with its device's name.
-    in_use: Vec<String>,
-    /// Days with recorded traffic.
-    days: u64,
-    /// The days that a policy should be tested on.
-    recommended_days: u64,
-    /// The site's other hosts; null for a patch or a block.
-    hosts_before: Option<usize>,
-    /// Those of them that can still open a connection to the devices.
-    hosts_after: Option<usize>,
-    /// `closed`, `limited` or `open`, in the wider direction; null for a patch or a block.
-    internet: Option<&'static str>,
-    /// The reach table as at most four groups of hosts for each side.
-    groups: Vec<ReachGroup>,
-    /// The recorded answer to each question that has one.
-    answers: BTreeMap<String, String>,
-    /// Gaps in the recorded traffic, inferred roles and devices that exports leave out.
-    limits: Vec<String>,
-    #[serde(flatten)]
-    review: ReviewView,
 }
 
 /// Review a policy at one site before its approval
@@ -258,9 +130,9 @@ async fn get(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
                 Access::SomeServices => "limited",
                 Access::MostPorts | Access::EveryPort => "open",
             }),
-            groups: groups.map(ReachGroup::of).collect(),
+            groups: groups.map(reach_group).collect(),
             answers: answers.into_iter().map(|(id, (answer, _))| (id, answer)).collect(),
-            review: ReviewView::of(&simulated, history, true),
+            review: review_view(&simulated, history, true),
             limits: simulated.limits,
         })
     };

@@ -1,13 +1,15 @@
 //! The history of a policy: its revisions, their differences and rollback.
 
 use wardmesh_domain::state::resources::segmentation::Draft;
+use wardmesh_model::segmentation::policies::PolicyView;
+use wardmesh_model::segmentation::policies::revisions::{PolicyDiff, PolicyRollback};
 use wardmesh_segmentation::diff::diff;
 
 use super::save;
-use super::view::PolicyView;
 use crate::query::segmentation::policies::refusal;
 use crate::query::view::ROLLBACK;
 use crate::routes::prelude::*;
+use crate::routes::segmentation::policies::view::summary_policy;
 
 operations! {
     GET "/api/v1/policies/{name}/revisions" => list: SEE, Sites, Page, Seconds, List, Bearer;
@@ -29,21 +31,8 @@ async fn list(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply
         &state,
         state.policy_revisions(&name).into_iter(),
         |one| one.number.to_be_bytes(),
-        |one| PolicyView::summary(&state, one),
+        |one| summary_policy(&state, one),
     )
-}
-
-/// The differences between two revisions. An entry that moved is both removed and added.
-#[derive(Debug, Serialize, ToSchema)]
-struct PolicyDiff {
-    /// Older revision; 0 is an empty policy.
-    from: u64,
-    /// Newer revision.
-    to: u64,
-    /// Entries, bindings and settings of `from` only.
-    removed: Vec<String>,
-    /// Entries, bindings and settings of `to` only.
-    added: Vec<String>,
 }
 
 /// Compare two revisions of a policy
@@ -63,16 +52,6 @@ async fn compare(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
         _ => diff(&api.policy(&asked, &name, Some(from))?.content, &new.content),
     };
     Ok(fresh.one(api.view(&asked).applied(), PolicyDiff { from, to: new.number, removed, added }))
-}
-
-/// The revision to restore.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
-struct PolicyRollback {
-    /// By default the one before the latest.
-    revision: Option<u64>,
-    /// Reason for the audit log.
-    reason: String,
 }
 
 /// Restore an earlier revision as the next one

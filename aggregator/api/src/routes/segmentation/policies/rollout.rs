@@ -3,35 +3,23 @@
 use std::collections::BTreeMap;
 
 use wardmesh_domain::state::resources::segmentation::Prefix;
+use wardmesh_model::segmentation::policies::PolicyView;
+use wardmesh_model::segmentation::policies::rollout::{
+    ApprovePolicy, ConfirmPolicy, WithdrawPolicy,
+};
 
 use super::answers::first_change;
 use super::changed;
-use super::view::PolicyView;
 use crate::http::body::LargeBody;
 use crate::query::segmentation::confirmations::{Confirmed, Loaded};
-use crate::query::segmentation::consent::{Consent, Risk};
+use crate::query::segmentation::consent::Consent;
 use crate::routes::prelude::*;
+use crate::routes::segmentation::policies::view::whole_policy;
 
 operations! {
     POST "/api/v1/policies/{name}/approve" => approve: APPROVE, Sites, Page, Seconds, Never, Bearer;
     POST "/api/v1/policies/{name}/confirm" => confirm: ALLOW, Sites, Page, Seconds, Never, Bearer;
     POST "/api/v1/policies/{name}/withdraw" => withdraw: APPROVE, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// The simulation to approve.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
-struct ApprovePolicy {
-    /// Site ID; by default every site where the revision was simulated on traffic.
-    site: Option<String>,
-    /// The revision that the approver has read. The answer is 409 if a later one has replaced it.
-    revision: Option<u64>,
-    /// `not-needed`, `covered` or `open` for each open need of the simulation, and `hosts` for a network or a name. None changes a rule.
-    answers: BTreeMap<String, String>,
-    /// The risks that the approver accepts. A short history, or a need without an answer, is refused unless it is named here.
-    accept: Vec<Risk>,
-    /// Reason for the audit log.
-    reason: String,
 }
 
 /// Approve a simulated revision for enforcement
@@ -83,30 +71,6 @@ fn check_answers(
     }
 }
 
-/// The rules that were loaded.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct ConfirmPolicy {
-    /// Site ID.
-    site: String,
-    /// Revision; by default that of the last complete approval.
-    revision: Option<u64>,
-    /// All prefixes in which the rules are loaded, if the export was limited. By default those of the previous confirmation, or the whole site if the stamp says so.
-    #[serde(default)]
-    #[schema(value_type = Vec<String>)]
-    networks: Vec<Prefix>,
-    /// The format that was loaded, which the stamp in `loaded` overrides. Without either, that of the previous confirmation.
-    format: Option<String>,
-    /// The equipment's own listing of its rules, such as the output of `nft list ruleset`. It must have the export's stamp, and is not stored.
-    loaded: Option<String>,
-    /// Record that the rules are gone, unless `loaded` has them. That raises `policy-drift`.
-    #[serde(default)]
-    record_missing: bool,
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
-}
-
 /// Confirm that approved rules are in force at a site
 ///
 /// Starts drift detection. For a patch, the exposures of the covered devices become `mitigated` if the
@@ -139,24 +103,13 @@ async fn confirm(
     let Confirmed { index, not_mitigated } = api.confirm_policy(&asked, &name, loaded).await?;
     // Below apply version 3 the reasons are not stored.
     let latest = api.policy(&asked, &name, None)?;
-    let mut view = PolicyView::whole(&api.view(&asked), &latest);
+    let mut view = whole_policy(&api.view(&asked), &latest);
     if let Some(own) =
         view.sites.iter_mut().find(|one| one.site == site && !not_mitigated.is_empty())
     {
         own.not_mitigated = not_mitigated;
     }
     Ok(applied_at(index, Json(view).into_response()))
-}
-
-/// The site whose rules were unloaded.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct WithdrawPolicy {
-    /// Site ID.
-    site: String,
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
 }
 
 /// End a policy's approval and deployment at a site

@@ -4,43 +4,17 @@ use serde_json::Value;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::segmentation::{Definition, Draft};
 use wardmesh_domain::state::resources::v1::policies::NAME_LENGTH_MAX;
+use wardmesh_model::segmentation::policies::PolicyView;
+use wardmesh_model::segmentation::policies::set::NewPolicy;
 use wardmesh_segmentation::{mud, networks};
 
 use super::save;
-use super::view::PolicyView;
 use crate::http::body::LargeBody;
 use crate::query::long_reads::visible_devices;
 use crate::routes::prelude::*;
 
 operations! {
     PUT "/api/v1/policies/{name}" => set: ALLOW, Tenant, Page, Seconds, Never, Bearer;
-}
-
-/// A segmentation policy to set, from one of `mud`, `definition` and `file`. It needs at least one of
-/// `class`, `vendor` and `model`, here or in the definition, or a binding of `role:covered`.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewPolicy {
-    /// Device class that the policy applies to.
-    #[schema(example = "infusion-pump")]
-    class: Option<String>,
-    /// Vendor that the policy applies to.
-    vendor: Option<String>,
-    /// Model that the policy applies to.
-    model: Option<String>,
-    /// A Manufacturer Usage Description (MUD, RFC 8520).
-    #[schema(value_type = Option<Object>)]
-    mud: Option<Value>,
-    /// Entries and bindings, as a policy returns them.
-    #[schema(value_type = Option<Object>)]
-    definition: Option<Definition>,
-    /// Text of a policy file, in TOML or JSON.
-    file: Option<String>,
-    /// Fail with 412 unless this is still the latest revision.
-    expected_revision: Option<u64>,
-    /// Reason for the audit log, at most 1,000 bytes.
-    #[serde(default)]
-    reason: String,
 }
 
 fn read_file(text: &str) -> Result<Definition, String> {
@@ -63,39 +37,39 @@ fn read_file(text: &str) -> Result<Definition, String> {
     })
 }
 
-impl NewPolicy {
-    /// The next revision after `known`.
-    fn draft(&self, known: Draft) -> Result<Draft, Problem> {
-        let edited = |definition| Draft {
-            definition,
-            target: known.target.clone(),
-            origin: "edited".to_owned(),
-            warnings: Vec::new(),
-        };
-        let mut draft = match (&self.mud, &self.definition, &self.file) {
-            (Some(mud), None, None) => {
-                let mut draft = mud::import(mud).map_err(|cause| Problem::field("/mud", cause))?;
-                draft.definition.bindings.clone_from(&known.definition.bindings);
-                draft
-            }
-            (None, Some(definition), None) => edited(definition.clone()),
-            (None, None, Some(text)) => {
-                edited(read_file(text).map_err(|cause| Problem::field("/file", cause))?)
-            }
-            _ => {
-                return Err(Problem::field(
-                    "",
-                    "exactly one of 'mud', 'definition' and 'file' is required",
-                ));
-            }
-        };
-        let Definition { class, vendor, model, .. } = &mut draft.definition;
-        for (own, given) in [(class, &self.class), (vendor, &self.vendor), (model, &self.model)] {
-            *own = given.clone().or(own.take());
+/// The next revision after `known`.
+fn draft_policy(request: &NewPolicy, known: Draft) -> Result<Draft, Problem> {
+    let edited = |definition| Draft {
+        definition,
+        target: known.target.clone(),
+        origin: "edited".to_owned(),
+        warnings: Vec::new(),
+    };
+    let mut draft = match (&request.mud, &request.definition, &request.file) {
+        (Some(mud), None, None) => {
+            let mut draft = mud::import(mud).map_err(|cause| Problem::field("/mud", cause))?;
+            draft.definition.bindings.clone_from(&known.definition.bindings);
+            draft
         }
-        draft.definition.check().map_err(|cause| Problem::field("", cause))?;
-        Ok(draft)
+        (None, Some(definition), None) => edited(definition.clone()),
+        (None, None, Some(text)) => {
+            edited(read_file(text).map_err(|cause| Problem::field("/file", cause))?)
+        }
+        _ => {
+            return Err(Problem::field(
+                "",
+                "exactly one of 'mud', 'definition' and 'file' is required",
+            ));
+        }
+    };
+    let Definition { class, vendor, model, .. } = &mut draft.definition;
+    for (own, given) in
+        [(class, &request.class), (vendor, &request.vendor), (model, &request.model)]
+    {
+        *own = given.clone().or(own.take());
     }
+    draft.definition.check().map_err(|cause| Problem::field("", cause))?;
+    Ok(draft)
 }
 
 /// Refuses a policy that selects nothing, or a class that neither a pack nor a device has.
@@ -154,7 +128,7 @@ async fn set(
     api.prepare_policies(&asked).await?;
     let known =
         api.policy(&asked, &name, None).map(|known| known.content.clone()).unwrap_or_default();
-    let (draft, new) = aside(move || (new.draft(known), new)).await?;
+    let (draft, new) = aside(move || (draft_policy(&new, known), new)).await?;
     let draft = draft?;
     if draft.target.is_policy() {
         check_selector(&api, &asked, &draft.definition).await?;

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use wardmesh_domain::state::resources::segmentation::{Protocol, Revision};
+use wardmesh_model::segmentation::policies::verdict::{ReachAnswer, ReachVerdict};
 use wardmesh_segmentation::site::Site;
 use wardmesh_segmentation::verdict::{Connection, Decision};
 
@@ -13,88 +14,62 @@ operations! {
     GET "/api/v1/sites/{id}/reach" => get: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// Whether a new connection passes the rules of a site.
-#[derive(Debug, Serialize, ToSchema)]
-struct ReachAnswer {
-    /// The client's address.
-    from: String,
-    /// The server's address.
-    to: String,
-    /// Whether it passes every policy, patch and block that is in force. Other filters are not known.
-    passes: bool,
-    /// The same as a sentence, with the deciding rule.
-    answer: String,
-    /// The verdict of each revision that covers either end.
-    verdicts: Vec<ReachVerdict>,
-}
-
-/// The verdict of one revision.
-#[derive(Debug, Serialize, ToSchema)]
-struct ReachVerdict {
-    /// Policy name.
-    policy: String,
-    /// Revision number.
-    revision: u64,
-    /// `in-force`; `bypassed` if the connection stays within a subnet and meets no router; `missing` if the
-    /// rules are gone; `unknown` for a list of addresses in your own rule; or `monitoring` or `simulated` for a revision
-    /// that is not deployed.
-    state: &'static str,
-    /// Whether it allows the connection.
-    passes: bool,
-    /// The deciding entry.
-    entry: String,
-    /// Its position in the policy, from 1; null for an exemption or the default.
-    rule: Option<usize>,
-}
-
 const IN_FORCE: &str = "in-force";
 
-impl ReachVerdict {
-    fn new(policy: &str, revision: u64, state: &'static str, decision: Decision) -> Self {
-        let Decision { passes, entry, number, .. } = decision;
-        Self { policy: policy.to_owned(), revision, state, passes, entry, rule: number }
-    }
+fn new_reach_verdict(
+    policy: &str,
+    revision: u64,
+    state: &'static str,
+    decision: Decision,
+) -> ReachVerdict {
+    let Decision { passes, entry, number, .. } = decision;
+    ReachVerdict { policy: policy.to_owned(), revision, state, passes, entry, rule: number }
+}
 
-    /// Those of a policy's deployed revision, and of a later simulated one.
-    fn of(view: &View<'_>, latest: &Revision, site: &Site, connection: Connection) -> Vec<Self> {
-        let name = &latest.name;
-        let Some(rollout) = view.rollout(name, &site.id) else { return Vec::new() };
-        let loaded = rollout.deployment.as_ref().map(|one| one.revision);
-        let deployed = view
-            .deployments(name)
-            .remove(&site.id)
-            .filter(|one| !one.is_expired(view.at()))
-            .zip(loaded);
-        let deployed = deployed.and_then(|(deployed, number)| {
-            let state = match () {
-                () if deployed.is_missing() => "missing",
-                () if deployed.is_only_a_list() => "unknown",
-                () if !connection.meets(&deployed, site) => "bypassed",
-                () => IN_FORCE,
-            };
-            Some(Self::new(name, number, state, connection.under_deployed(&deployed)?))
+/// Those of a policy's deployed revision, and of a later simulated one.
+fn reach_verdict(
+    view: &View<'_>,
+    latest: &Revision,
+    site: &Site,
+    connection: Connection,
+) -> Vec<ReachVerdict> {
+    let name = &latest.name;
+    let Some(rollout) = view.rollout(name, &site.id) else { return Vec::new() };
+    let loaded = rollout.deployment.as_ref().map(|one| one.revision);
+    let deployed = view
+        .deployments(name)
+        .remove(&site.id)
+        .filter(|one| !one.is_expired(view.at()))
+        .zip(loaded);
+    let deployed = deployed.and_then(|(deployed, number)| {
+        let state = match () {
+            () if deployed.is_missing() => "missing",
+            () if deployed.is_only_a_list() => "unknown",
+            () if !connection.meets(&deployed, site) => "bypassed",
+            () => IN_FORCE,
+        };
+        Some(new_reach_verdict(name, number, state, connection.under_deployed(&deployed)?))
+    });
+    let simulation = &rollout.simulation;
+    let mut revisions = view.policy_revisions(name).into_iter();
+    let simulated =
+        revisions.find(|one| one.number == simulation.revision && Some(one.number) != loaded);
+    let monitored = view.rule_monitoring(name, &rollout).map(|one| one.revision);
+    let simulated =
+        simulated.filter(|one| !one.content.target.is_expired(view.at())).and_then(|one| {
+            let state = if monitored == Some(one.number) { "monitoring" } else { "simulated" };
+            let decision = connection.under(&one.content.definition, &simulation.resolution)?;
+            Some(new_reach_verdict(name, one.number, state, decision))
         });
-        let simulation = &rollout.simulation;
-        let mut revisions = view.policy_revisions(name).into_iter();
-        let simulated =
-            revisions.find(|one| one.number == simulation.revision && Some(one.number) != loaded);
-        let monitored = view.rule_monitoring(name, &rollout).map(|one| one.revision);
-        let simulated =
-            simulated.filter(|one| !one.content.target.is_expired(view.at())).and_then(|one| {
-                let state = if monitored == Some(one.number) { "monitoring" } else { "simulated" };
-                let decision = connection.under(&one.content.definition, &simulation.resolution)?;
-                Some(Self::new(name, one.number, state, decision))
-            });
-        deployed.into_iter().chain(simulated).collect()
-    }
+    deployed.into_iter().chain(simulated).collect()
+}
 
-    /// `rule 4 of 'wards' (deny inbound any tcp 445)`.
-    fn describe(&self) -> String {
-        let Self { policy, entry, .. } = self;
-        match self.rule {
-            Some(number) => format!("rule {number} of '{policy}' ({entry})"),
-            None => format!("'{policy}' ({entry})"),
-        }
+/// `rule 4 of 'wards' (deny inbound any tcp 445)`.
+fn describe_reach_verdict(verdict: &ReachVerdict) -> String {
+    let ReachVerdict { policy, entry, .. } = verdict;
+    match verdict.rule {
+        Some(number) => format!("rule {number} of '{policy}' ({entry})"),
+        None => format!("'{policy}' ({entry})"),
     }
 }
 
@@ -145,12 +120,14 @@ async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let connection = Connection { client, server, protocol, port };
     let view = api.view(&asked);
     let policies = view.latest_policies();
-    let verdicts = policies.iter().flat_map(|one| ReachVerdict::of(&view, one, &site, connection));
+    let verdicts = policies.iter().flat_map(|one| reach_verdict(&view, one, &site, connection));
     let verdicts: Vec<_> = verdicts.collect();
     let deciding = verdicts.iter().filter(|one| one.state == IN_FORCE).min_by_key(|one| one.passes);
     let answer = match deciding {
-        Some(one) if one.passes => format!("Yes: it is allowed by {}.", one.describe()),
-        Some(one) => format!("No: it is blocked by {}.", one.describe()),
+        Some(one) if one.passes => {
+            format!("Yes: it is allowed by {}.", describe_reach_verdict(one,))
+        }
+        Some(one) => format!("No: it is blocked by {}.", describe_reach_verdict(one,)),
         None if connection.is_local(&site) => {
             "Yes: both are in one subnet, which a router does not filter.".to_owned()
         }

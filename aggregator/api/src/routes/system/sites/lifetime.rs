@@ -3,10 +3,11 @@
 use wardmesh_common::time::span;
 use wardmesh_domain::state::detection::undo::DEVICES_MAX;
 use wardmesh_domain::state::inventory::evidence::{Field, Lifecycle};
+use wardmesh_model::system::sites::{Equipment, SiteEndDate, SiteReason, SiteRetirement, SiteView};
 
-use super::SiteView;
 use crate::query::requester::Requester;
 use crate::routes::prelude::*;
+use crate::routes::system::sites::site_view;
 
 operations! {
     PUT "/api/v1/sites/{id}/end-date" => set_end: RUN, Tenant, Page, Seconds, Never, Bearer;
@@ -24,49 +25,6 @@ pub(super) fn end_date(text: &str, now: Timestamp) -> Result<Timestamp, Problem>
         None => "is not a date (2027-03-31), an RFC 3339 time or a duration (30d)",
     };
     Err(Problem::field("/ends_at", format!("'{text:.80}' {fault}")))
-}
-
-/// A site's end date.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct SiteEndDate {
-    /// The last day (UTC), an RFC 3339 time or a duration from now such as `30d`; `null` for none.
-    #[schema(example = "2099-03-31")]
-    ends_at: Option<String>,
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
-}
-
-/// A site to retire.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct SiteRetirement {
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
-    /// What became of the devices that only retired sites have seen.
-    #[serde(default)]
-    #[schema(inline)]
-    equipment: Equipment,
-}
-
-/// `moved` devices count again when another site sees them. `retired` ones get that lifecycle.
-#[derive(Debug, Default, Deserialize, PartialEq, Eq, ToSchema)]
-#[serde(rename_all = "lowercase")]
-enum Equipment {
-    #[default]
-    Moved,
-    Retired,
-}
-
-/// The reason for reopening a site.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct SiteReason {
-    /// Reason for the audit log.
-    #[serde(default)]
-    reason: String,
 }
 
 /// Set or clear the date on which a site is retired
@@ -165,7 +123,7 @@ async fn change(
             state.sites().find(|row| row.id == site).ok_or_else(|| Problem::no_such("site", id))?;
         let health = node.watch(state, fresh.now(state)).health(&site);
         let devices = state.devices_by_site().get(&site).copied().unwrap_or_default();
-        Ok(fresh.one(index, SiteView::of(state, row, health, devices)))
+        Ok(fresh.one(index, site_view(state, row, health, devices)))
     })
     .await
 }

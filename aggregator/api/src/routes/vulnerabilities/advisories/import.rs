@@ -4,6 +4,7 @@ use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::size_of_record;
 use wardmesh_domain::state::vulnerabilities::advisories::Notice;
 use wardmesh_domain::state::vulnerabilities::publications::PUBLICATION_BYTES_MAX;
+use wardmesh_model::vulnerabilities::advisories::Imported;
 use wardmesh_vulnerabilities::advisories::records::archive::{is_bulk, spool_in_memory};
 use wardmesh_vulnerabilities::advisories::{self, Csaf, CsafError};
 
@@ -16,44 +17,14 @@ operations! {
     POST "/api/v1/advisories/import" => import: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
-/// Result of an import.
-#[derive(Debug, Default, Serialize, ToSchema)]
-pub(super) struct Imported {
-    /// Document type: `advisory` (CSAF), `known_exploited` (KEV), `epss`, or `records` (NVD, CVE
-    /// JSON 5 or OSV, and any archive).
-    pub(super) kind: &'static str,
-    /// Advisory ID, catalogue version, or the ID of the first stored record.
-    pub(super) id: String,
-    /// Number of CVEs in the document, or of stored records.
-    pub(super) cves: usize,
-    /// Number of products listed.
-    pub(super) products: usize,
-    /// Number of products whose version range could not be parsed.
-    pub(super) not_understood: usize,
-    /// Present if a newer version is stored and nothing was changed.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) skipped: Option<String>,
-    /// Present if the document was stored in part, or under another ID.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) remarks: Vec<String>,
-    /// Number of CSAF advisories that an archive held and that are now stored.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) advisories: Option<usize>,
-    /// Number of records that were left out because they name no watched product.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) filtered: Option<u64>,
-}
-
-impl Imported {
-    fn of(notice: &Notice) -> Self {
-        Self {
-            kind: "advisory",
-            id: notice.id.clone(),
-            cves: notice.cves.len(),
-            products: notice.products.len(),
-            not_understood: notice.products.iter().filter(|product| !product.understood).count(),
-            ..Self::default()
-        }
+fn imported_of(notice: &Notice) -> Imported {
+    Imported {
+        kind: "advisory",
+        id: notice.id.clone(),
+        cves: notice.cves.len(),
+        products: notice.products.len(),
+        not_understood: notice.products.iter().filter(|product| !product.understood).count(),
+        ..Imported::default()
     }
 }
 
@@ -101,7 +72,7 @@ pub(super) async fn publish(
     asked: &Asked,
     Csaf { publication, descriptions, omissions }: Csaf,
 ) -> Result<(u64, Imported), Problem> {
-    let (mut imported, details) = (Imported::of(&publication.notice), publication.details.clone());
+    let (mut imported, details) = (imported_of(&publication.notice), publication.details.clone());
     imported.remarks.extend(omissions.iter().map(|part| format!("stored without {part}")));
     let fits =
         size_of_record(&publication) + size_of_record(&descriptions) <= PUBLICATION_BYTES_MAX;

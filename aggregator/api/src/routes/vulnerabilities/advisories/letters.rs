@@ -3,13 +3,14 @@
 use wardmesh_domain::advisory;
 use wardmesh_domain::state::vulnerabilities::descriptions::Descriptions;
 use wardmesh_domain::state::vulnerabilities::publications::Publication;
+use wardmesh_model::choices::Ratings;
+use wardmesh_model::vulnerabilities::advisories::{Imported, NewLetter};
 use wardmesh_vulnerabilities::advisories::letter::{self, Letter, PREFIX};
 use wardmesh_vulnerabilities::advisories::range::Range;
 use wardmesh_vulnerabilities::advisories::{Csaf, Rating};
 
-use super::import::{Imported, publish};
+use super::import::publish;
 use crate::http::body::web_link;
-use crate::http::choices::Ratings;
 use crate::query::propose::{label, text};
 use crate::routes::prelude::*;
 use crate::routes::vulnerabilities::exposures::read_model;
@@ -22,86 +23,58 @@ operations! {
     DELETE "/api/v1/letters/{id}" => withdraw: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
-/// A manufacturer's statement that some versions of a model have a flaw.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct NewLetter {
-    /// Manufacturer.
-    vendor: String,
-    /// Model name.
-    model: String,
-    /// The affected versions, such as `<2.5` or `1.0, 1.1`. Omit for all.
-    versions: Option<String>,
-    /// Severity. It counts as the lowest CVSS score of that rating.
-    #[schema(value_type = Ratings, inline)]
-    severity: String,
-    /// What the manufacturer advises, at most 2,000 bytes.
-    remedy: String,
-    /// HTTP or HTTPS link to the letter.
-    link: Option<String>,
-    /// Title. By default it names the manufacturer and the model.
-    title: Option<String>,
-    /// The CVE IDs that the letter gives, at most 100.
-    cves: Option<Vec<String>>,
-    /// The ID of an earlier letter that this one corrects. An omitted link, title or list of CVEs then stays as it was.
-    replaces: Option<String>,
+/// Takes the omitted members from the letter that it corrects.
+fn complete_new_letter(request: &mut NewLetter, Publication { notice, details }: Publication) {
+    let mut products = notice.products.iter().chain(details.unaffected.iter().map(|(one, _)| one));
+    let title = request.title.take().unwrap_or(notice.title);
+    // A default title follows a corrected vendor or model.
+    let is_default = products.any(|one| title == letter::title(&one.vendor, &one.name));
+    request.title = (!is_default).then_some(title);
+    request.link = request.link.take().or(details.url);
+    request.cves.get_or_insert(notice.cves);
 }
 
-impl NewLetter {
-    /// Takes the omitted members from the letter that it corrects.
-    fn complete(&mut self, Publication { notice, details }: Publication) {
-        let mut products =
-            notice.products.iter().chain(details.unaffected.iter().map(|(one, _)| one));
-        let title = self.title.take().unwrap_or(notice.title);
-        // A default title follows a corrected vendor or model.
-        let is_default = products.any(|one| title == letter::title(&one.vendor, &one.name));
-        self.title = (!is_default).then_some(title);
-        self.link = self.link.take().or(details.url);
-        self.cves.get_or_insert(notice.cves);
+fn read_new_letter(request: NewLetter) -> Result<Letter, Problem> {
+    let model = read_model(Some(&request.vendor), &request.model, request.versions.as_deref());
+    let model = model.map_err(|(name, cause)| {
+        Problem::field(
+            &format!("/{}", name.replace("firmware", "versions")),
+            cause.replace("'firmware'", "'versions'"),
+        )
+    })?;
+    if !model.firmware.is_empty() && !Range::read(&model.firmware).is_complete {
+        let cause =
+            format!("'{}' is not a version, a list or a range such as '<2.5'", model.firmware);
+        return Err(Problem::field("/versions", cause));
     }
-
-    fn read(self) -> Result<Letter, Problem> {
-        let model = read_model(Some(&self.vendor), &self.model, self.versions.as_deref());
-        let model = model.map_err(|(name, cause)| {
-            Problem::field(
-                &format!("/{}", name.replace("firmware", "versions")),
-                cause.replace("'firmware'", "'versions'"),
-            )
-        })?;
-        if !model.firmware.is_empty() && !Range::read(&model.firmware).is_complete {
-            let cause =
-                format!("'{}' is not a version, a list or a range such as '<2.5'", model.firmware);
-            return Err(Problem::field("/versions", cause));
-        }
-        let rating = Rating::named(&self.severity.to_lowercase());
-        let rating = rating.ok_or_else(|| {
-            Problem::field("/severity", format!("must be one of {}", Ratings::words().join(", ")))
-        })?;
-        let remedy = text("/remedy", Some(Some(self.remedy.trim().to_owned())), REMEDY_BYTES_MAX)?;
-        let remedy = remedy
-            .filter(|text| !text.is_empty())
-            .ok_or_else(|| Problem::field("/remedy", "must not be blank"))?;
-        let mut cves: Vec<_> =
-            self.cves.iter().flatten().map(|cve| cve.trim().to_uppercase()).collect();
-        cves.retain(|cve| !cve.is_empty());
-        cves.sort();
-        cves.dedup();
-        if cves.len() > CVES_MAX || cves.iter().any(|cve| advisory::cve(cve).is_none()) {
-            return Err(Problem::field(
-                "/cves",
-                format!("must be at most {CVES_MAX} IDs such as CVE-2024-12345"),
-            ));
-        }
-        let link = web_link("/link", self.link.map(Some))?.filter(|link| !link.is_empty());
-        Ok(Letter {
-            model,
-            title: label("/title", self.title.as_deref())?,
-            rating,
-            cves,
-            remedy,
-            link,
-        })
+    let rating = Rating::named(&request.severity.to_lowercase());
+    let rating = rating.ok_or_else(|| {
+        Problem::field("/severity", format!("must be one of {}", Ratings::words().join(", ")))
+    })?;
+    let remedy = text("/remedy", Some(Some(request.remedy.trim().to_owned())), REMEDY_BYTES_MAX)?;
+    let remedy = remedy
+        .filter(|text| !text.is_empty())
+        .ok_or_else(|| Problem::field("/remedy", "must not be blank"))?;
+    let mut cves: Vec<_> =
+        request.cves.iter().flatten().map(|cve| cve.trim().to_uppercase()).collect();
+    cves.retain(|cve| !cve.is_empty());
+    cves.sort();
+    cves.dedup();
+    if cves.len() > CVES_MAX || cves.iter().any(|cve| advisory::cve(cve).is_none()) {
+        return Err(Problem::field(
+            "/cves",
+            format!("must be at most {CVES_MAX} IDs such as CVE-2024-12345"),
+        ));
     }
+    let link = web_link("/link", request.link.map(Some))?.filter(|link| !link.is_empty());
+    Ok(Letter {
+        model,
+        title: label("/title", request.title.as_deref())?,
+        rating,
+        cves,
+        remedy,
+        link,
+    })
 }
 
 /// Record a manufacturer's letter
@@ -115,9 +88,9 @@ async fn record(api: Api, asked: Asked, Body(mut new): Body<NewLetter>) -> Reply
     let replaces = new.replaces.take().map(|id| id.trim().to_uppercase());
     api.freshen(&asked, Consistency::Leader).await?;
     if let Some(id) = &replaces {
-        new.complete(find(&api, &asked, id)?);
+        complete_new_letter(&mut new, find(&api, &asked, id)?);
     }
-    let letter = new.read()?;
+    let letter = read_new_letter(new)?;
     let is_own =
         |id: &String| find(&api, &asked, id).ok().is_none_or(|old| letter.is_repeat_of(&old));
     let id = replaces.or_else(|| letter.ids().find(is_own)).unwrap_or_default();

@@ -5,6 +5,7 @@ use wardmesh_domain::documents::FeedProduct;
 use wardmesh_domain::state::size_of_record;
 use wardmesh_domain::state::vulnerabilities::imports::{KEY_BYTES_MAX, Part, PartImport};
 use wardmesh_files::json;
+use wardmesh_model::vulnerabilities::advisories::Imported;
 use wardmesh_vulnerabilities::advisories::records::CveRecord;
 use wardmesh_vulnerabilities::advisories::records::archive::{
     Item, WalkError, Walker, spool_in_memory,
@@ -14,7 +15,7 @@ use wardmesh_vulnerabilities::advisories::{self, Csaf};
 use wardmesh_vulnerabilities::exposures::{Filter, PRODUCT_LIST_KEY, WatchList, additions};
 use wardmesh_vulnerabilities::feeds::is_unrelated;
 
-use super::import::{Imported, publish};
+use super::import::publish;
 use crate::http::body::Upload;
 use crate::query::inventory::equipment_import::commit as commit_all;
 use crate::routes::prelude::*;

@@ -1,9 +1,10 @@
 //! Works out the coverage of an answer about exposures.
 
+use wardmesh_model::vulnerabilities::coverage::CoverageView;
 use wardmesh_vulnerabilities::exposures::{Assessed, Coverage, Question, Selection, Survey};
 
 use crate::access::principal::Principal;
-use crate::http::coverage::CoverageView;
+use crate::http::coverage::coverage_view;
 use crate::routes::prelude::*;
 
 /// Products that a note names. It counts the others.
@@ -24,7 +25,7 @@ pub(crate) fn coverage(
         .iter()
         .map(|id| Question::within(&survey.catalogue, id, principal.sites.as_deref()))
         .collect();
-    let mut view = CoverageView::new(&survey.coverage(selection, &questions, current), warnings);
+    let mut view = coverage_view(&survey.coverage(selection, &questions, current), warnings);
     let notes = selection.advisories.iter().zip(&questions).flat_map(|(id, question)| {
         notes(id, question, api.view_of(principal).was_filtered_out(id))
     });
@@ -39,7 +40,7 @@ pub(super) fn of_equipment(
 ) -> CoverageView {
     let (view, mut coverage) = (api.view_of(principal), Coverage::default());
     coverage.add(assessed.checked(view.current_feeds()), 1);
-    let mut view = CoverageView::new(&coverage, view.feed_warnings());
+    let mut view = coverage_view(&coverage, view.feed_warnings());
     view.notes.extend(
         assessed.is_retired.then(|| "it is retired and not seen, so it is not assessed".to_owned()),
     );

@@ -2,79 +2,45 @@
 
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_inventory::summary::DeviceSummary;
+use wardmesh_model::vulnerabilities::exposures::EquipmentView;
 use wardmesh_vulnerabilities::exposures::{Equipment, Survey};
 
 use crate::access::principal::Principal;
 use crate::routes::prelude::*;
 
-/// A device, or listed equipment that no sensor has seen.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = MatchedEquipment)]
-pub(in crate::routes) struct EquipmentView {
-    /// Device ID. If `seen` is false, an ID that starts with `asset_` and names the CMMS entry.
-    pub(super) device: String,
-    /// Whether a sensor has seen the equipment on the network.
-    seen: bool,
-    /// Display name.
-    name: String,
-    /// Sites where the device was seen, or the site of the CMMS entry.
-    sites: Vec<String>,
-    /// Latest IP address.
-    ip: Option<String>,
-    /// MAC address.
-    mac: Option<String>,
-    /// Asset tag.
-    asset_tag: Option<String>,
-    /// Serial number.
-    serial: Option<String>,
-    /// Location within the site.
-    location: Option<String>,
-    /// CMMS list of equipment that has not been seen.
-    list: Option<String>,
-}
-
-impl EquipmentView {
-    pub(in crate::routes) fn of(equipment: Equipment<'_>) -> Self {
-        let (device, name, ip, mac, list, texts) = match equipment {
-            Equipment::Seen(device) => {
-                let DeviceSummary { name, ip, mac, .. } = DeviceSummary::of(device);
-                let texts = [Field::AssetTag, Field::Serial, Field::Location]
-                    .map(|field| device.value(field));
-                (device.id.to_string(), name, ip, mac, None, texts)
-            }
-            Equipment::Unseen(unseen) => {
-                let listed = &unseen.listed;
-                let texts = [
-                    Some(listed.asset_tag.as_str()),
-                    Some(listed.serial.as_str()),
-                    listed.value(Field::Location),
-                ];
-                (
-                    unseen.reference(),
-                    unseen.name(),
-                    None,
-                    listed.mac,
-                    Some(unseen.list.clone()),
-                    texts,
-                )
-            }
-        };
-        let [asset_tag, serial, location] =
-            texts.map(|text| text.filter(|text| !text.is_empty()).map(str::to_owned));
-        let (ip, mac) = (ip.map(|ip| ip.to_string()), mac.map(|mac| mac.to_string()));
-        let sites = equipment.sites().iter().map(ToString::to_string).collect();
-        Self {
-            device,
-            seen: list.is_none(),
-            name,
-            sites,
-            ip,
-            mac,
-            asset_tag,
-            serial,
-            location,
-            list,
+pub(in crate::routes) fn equipment_view(equipment: Equipment<'_>) -> EquipmentView {
+    let (device, name, ip, mac, list, texts) = match equipment {
+        Equipment::Seen(device) => {
+            let DeviceSummary { name, ip, mac, .. } = DeviceSummary::of(device);
+            let texts =
+                [Field::AssetTag, Field::Serial, Field::Location].map(|field| device.value(field));
+            (device.id.to_string(), name, ip, mac, None, texts)
         }
+        Equipment::Unseen(unseen) => {
+            let listed = &unseen.listed;
+            let texts = [
+                Some(listed.asset_tag.as_str()),
+                Some(listed.serial.as_str()),
+                listed.value(Field::Location),
+            ];
+            (unseen.reference(), unseen.name(), None, listed.mac, Some(unseen.list.clone()), texts)
+        }
+    };
+    let [asset_tag, serial, location] =
+        texts.map(|text| text.filter(|text| !text.is_empty()).map(str::to_owned));
+    let (ip, mac) = (ip.map(|ip| ip.to_string()), mac.map(|mac| mac.to_string()));
+    let sites = equipment.sites().iter().map(ToString::to_string).collect();
+    EquipmentView {
+        device,
+        seen: list.is_none(),
+        name,
+        sites,
+        ip,
+        mac,
+        asset_tag,
+        serial,
+        location,
+        list,
     }
 }
 

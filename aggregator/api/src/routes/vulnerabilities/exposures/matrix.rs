@@ -4,52 +4,17 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use wardmesh_domain::documents::Deadlines;
+use wardmesh_model::vulnerabilities::exposures::{GroupView, MatrixRow, SiteCounts};
 use wardmesh_vulnerabilities::exposures::{
     Counts, Lead, Selection, Standing, Survey, Tally, Urgency,
 };
 
-use super::view::GroupView;
 use crate::http::choices::Groupings;
 use crate::query::format::{cvss, severity};
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/exposures/matrix" => matrix: SEE, Sites, Page, Seconds, List, Bearer;
-}
-
-/// Devices at one site, by how they stand to an advisory; those without any are left out.
-pub(in crate::routes) type SiteCounts = BTreeMap<String, BTreeMap<&'static str, u32>>;
-
-/// An advisory with counts of matching devices.
-#[derive(Debug, Serialize, ToSchema)]
-pub(super) struct MatrixRow {
-    /// Advisory ID.
-    advisory: String,
-    /// Advisory title.
-    title: String,
-    /// The advisory's CVEs that are known exploited, according to the imported KEV catalogue
-    /// or their own records.
-    known_exploited: Vec<String>,
-    /// Highest priority among the advisory's exposures, from 0 to 1,000.
-    score: u16,
-    /// When to act on the most urgent of them: `now`, `soon` or `routine`. Null unless one is open.
-    urgency: Option<&'static str>,
-    /// The days within which to act, by that urgency.
-    act_within_days: Option<u16>,
-    /// Device counts by site and exposure status: `{"north": {"affected": 3}}`. Listed equipment
-    /// without a site is under `(no site)`.
-    #[schema(value_type = BTreeMap<String, BTreeMap<String, u32>>)]
-    sites: SiteCounts,
-    /// Highest CVSS base score.
-    cvss: Option<f64>,
-    /// Rating of that score.
-    severity: Option<&'static str>,
-    /// Number of devices in the status `affected`, `likely` or `unknown`.
-    devices: u32,
-    /// With `group=software`: the software that the row stands for. The advisory is then its most
-    /// urgent CVE, and each device counts under the status of its most urgent exposure.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    group: Option<GroupView>,
 }
 
 /// The devices of a tally, by site and status.

@@ -2,13 +2,15 @@
 
 use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Target};
 use wardmesh_domain::state::vulnerabilities::sboms::Model;
+use wardmesh_model::vulnerabilities::exposures::{
+    DispositionScope, ModelDisposition, ModelDispositionRequest, SetDisposition,
+};
 use wardmesh_vulnerabilities::advisories::range::Range;
 use wardmesh_vulnerabilities::exposures::{SOFTWARE_PREFIX, Survey};
 
 use super::treat::{check_until, find_advisory, read_remedy, read_time};
-use super::view::TreatmentView;
-use crate::http::choices::Dispositions;
 use crate::routes::prelude::*;
+use crate::routes::vulnerabilities::exposures::view::treatment_view;
 
 /// Bytes of a vendor, model or firmware.
 const NAME_BYTES_MAX: usize = 80;
@@ -18,79 +20,21 @@ operations! {
     POST "/api/v1/dispositions" => set: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
-/// A disposition for a model.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct ModelDispositionRequest {
-    /// Advisory ID.
-    advisory: String,
-    /// Model name, in any spelling that the product catalogue knows.
-    model: String,
-    /// Manufacturer. Omit for any.
-    vendor: Option<String>,
-    /// Firmware version or range. Omit for all.
-    firmware: Option<String>,
-    /// Site. Omit for all; a site-scoped caller must give one.
-    site: Option<String>,
-    /// Disposition; `null` clears the current one.
-    #[schema(value_type = Option<Dispositions>, inline)]
-    state: Option<String>,
-    /// Expiry date or time (RFC 3339). Omit for no expiry.
-    until: Option<String>,
-    /// Cover all flaws that the software with this advisory has now.
-    #[serde(default)]
-    whole_software: bool,
-    /// Reason for the audit log, at most 1,000 bytes.
-    reason: String,
-}
-
-/// The equipment that a disposition covers.
-#[derive(Debug, Serialize, ToSchema)]
-pub(super) struct DispositionScope {
-    /// Advisory ID, or `software:NAME` for all flaws of a software.
-    advisory: String,
-    /// Manufacturer; empty for any.
-    vendor: String,
-    /// Model name.
-    model: String,
-    /// Firmware version or range; empty for all.
-    firmware: String,
-    /// Site; null for all.
-    site: Option<String>,
-    /// Number of units that the advisory matches now.
-    devices: usize,
-}
-
-/// The effect of a disposition for a model.
-#[derive(Debug, Serialize, ToSchema)]
-struct SetDisposition {
-    #[serde(flatten)]
-    scope: DispositionScope,
-    /// Number of those units that keep another disposition of their own.
-    overruled: usize,
-}
-
-/// A disposition for a model that is in force.
-#[derive(Debug, Serialize, ToSchema)]
-pub(super) struct ModelDisposition {
-    #[serde(flatten)]
-    scope: DispositionScope,
-    /// The decision.
-    treatment: TreatmentView,
-}
-
-impl DispositionScope {
-    fn of(survey: &Survey, advisory: &str, model: &Model, site: Option<&SiteId>) -> Self {
-        let devices = survey.count_model(advisory, model, site);
-        let Model { vendor, name, firmware } = model.clone();
-        Self {
-            advisory: advisory.to_owned(),
-            vendor,
-            model: name,
-            firmware,
-            site: site.map(ToString::to_string),
-            devices,
-        }
+fn disposition_scope(
+    survey: &Survey,
+    advisory: &str,
+    model: &Model,
+    site: Option<&SiteId>,
+) -> DispositionScope {
+    let devices = survey.count_model(advisory, model, site);
+    let Model { vendor, name, firmware } = model.clone();
+    DispositionScope {
+        advisory: advisory.to_owned(),
+        vendor,
+        model: name,
+        firmware,
+        site: site.map(ToString::to_string),
+        devices,
     }
 }
 
@@ -138,13 +82,8 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         |&(model, row)| (model.clone(), row.clone()),
     )?;
     let views = taken.items.iter().map(|(model, row)| ModelDisposition {
-        scope: DispositionScope::of(
-            &survey,
-            &row.treatment.treat.advisory,
-            model,
-            row.site.as_ref(),
-        ),
-        treatment: TreatmentView::of(&row.treatment, Some(&row.target)),
+        scope: disposition_scope(&survey, &row.treatment.treat.advisory, model, row.site.as_ref()),
+        treatment: treatment_view(&row.treatment, Some(&row.target)),
     });
     Ok(fresh.list(
         &asked,
@@ -182,7 +121,7 @@ async fn set(api: Api, asked: Asked, Body(request): Body<ModelDispositionRequest
         Some(name) => format!("{SOFTWARE_PREFIX}{name}"),
         None => advisory,
     };
-    let scope = DispositionScope::of(&survey, &advisory, &model, site.as_ref());
+    let scope = disposition_scope(&survey, &advisory, &model, site.as_ref());
     if scope.devices == 0 && remedy.is_some() {
         let problem = Problem::new(
             &kinds::NOT_FOUND,

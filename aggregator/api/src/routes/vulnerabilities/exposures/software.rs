@@ -3,6 +3,7 @@
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::source::Source;
 use wardmesh_inventory::local_time::iso_date;
+use wardmesh_model::vulnerabilities::exposures::{ClaimView, SoftwareView};
 use wardmesh_vulnerabilities::exposures::{Gap, Kind, Matcher, Software};
 
 use super::coverage;
@@ -12,66 +13,29 @@ operations! {
     GET "/api/v1/devices/{id}/software" => list: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
-/// A firmware, operating system, server, toolkit or component.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-#[schema(as = Software)]
-pub(super) struct SoftwareView {
-    /// `firmware`, `os`, `server`, `toolkit` or `component`.
-    kind: &'static str,
-    /// Product name.
-    name: String,
-    /// Maker, if known.
-    vendor: Option<String>,
-    /// Version, if known.
-    version: Option<String>,
-    /// The attribute that names it, such as `http.server`, or `people.inventory`, `people.said` or `sbom`.
-    source: &'static str,
-    /// For an operating system from a list with dates: the day on which that last heard from the device.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    as_of: Option<String>,
-    /// Each version with its source, if the device and a label or the CMMS disagree.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    conflict: Vec<ClaimView>,
-    /// Why it was not checked for vulnerabilities, as a key of `meta.coverage.reasons`; null if it was.
-    not_checked: Option<&'static str>,
-    /// The same in words, or `checked`.
-    coverage: &'static str,
+pub(super) fn claim_view(software: &Software) -> Vec<ClaimView> {
+    let claims = software.conflict.iter();
+    claims
+        .map(|(version, source)| ClaimView { version: version.clone(), source: source.as_str() })
+        .collect()
 }
 
-/// A version according to one source.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-#[schema(as = VersionClaim)]
-pub(super) struct ClaimView {
-    /// Version.
-    version: String,
-    /// Source, such as `hl7.firmware` or `people.inventory`.
-    source: &'static str,
-}
-
-impl ClaimView {
-    pub(super) fn of(software: &Software) -> Vec<Self> {
-        let claims = software.conflict.iter();
-        claims
-            .map(|(version, source)| Self { version: version.clone(), source: source.as_str() })
-            .collect()
-    }
-}
-
-impl SoftwareView {
-    fn of((software, gap): (&Software, Option<Gap>), listed_on: Option<Timestamp>) -> Self {
-        let is_listed = software.kind == Kind::OperatingSystem
-            && software.installed.source == Source::INVENTORY;
-        Self {
-            kind: software.kind.as_str(),
-            name: software.installed.name.clone(),
-            vendor: software.vendors.first().cloned(),
-            version: software.installed.versions.first().cloned(),
-            source: software.installed.source.as_str(),
-            as_of: listed_on.filter(|_| is_listed).map(iso_date),
-            conflict: ClaimView::of(software),
-            not_checked: gap.map(Gap::as_str),
-            coverage: gap.map_or("checked", Gap::in_words),
-        }
+fn software_view(
+    (software, gap): (&Software, Option<Gap>),
+    listed_on: Option<Timestamp>,
+) -> SoftwareView {
+    let is_listed =
+        software.kind == Kind::OperatingSystem && software.installed.source == Source::INVENTORY;
+    SoftwareView {
+        kind: software.kind.as_str(),
+        name: software.installed.name.clone(),
+        vendor: software.vendors.first().cloned(),
+        version: software.installed.versions.first().cloned(),
+        source: software.installed.source.as_str(),
+        as_of: listed_on.filter(|_| is_listed).map(iso_date),
+        conflict: claim_view(software),
+        not_checked: gap.map(Gap::as_str),
+        coverage: gap.map_or("checked", Gap::in_words),
     }
 }
 
@@ -102,7 +66,7 @@ async fn list(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply
         let taken = paging.take(
             (0_u32..).zip(assessed.software(current)),
             |(at, _)| at.to_be_bytes(),
-            |(_, one)| SoftwareView::of(*one, listed_on),
+            |(_, one)| software_view(*one, listed_on),
         )?;
         Ok::<_, Problem>((
             taken.items,

@@ -3,36 +3,21 @@
 use wardmesh_domain::state::vulnerabilities::device_dispositions::{Remedy, Treat};
 use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Target};
 use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_model::choices::Dispositions;
+use wardmesh_model::vulnerabilities::exposures::{ExposureView, TreatmentRequest};
 use wardmesh_vulnerabilities::exposures::{
     Advised, Catalogue, Equipment, Matcher, SOFTWARE_PREFIX,
 };
 
-use super::view::ExposureView;
-use crate::http::choices::{Dispositions, not_among};
+use crate::http::choices::not_among;
 use crate::query::segmentation::policies::refusal;
 use crate::routes::prelude::*;
+use crate::routes::vulnerabilities::exposures::view::{
+    add_wider_decision, exposed_software, exposure_view,
+};
 
 operations! {
     PATCH "/api/v1/exposures/{id}" => treat: JUDGE, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// The disposition of an exposure.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct TreatmentRequest {
-    /// Disposition; `null` clears the current one.
-    #[schema(value_type = Option<Dispositions>, inline)]
-    state: Option<String>,
-    /// Expiry date or time (RFC 3339). Omit for no expiry.
-    #[serde(default)]
-    #[schema(example = "2027-06-30T00:00:00Z")]
-    until: Option<String>,
-    /// Cover all flaws that the exposure's software has now on this device.
-    #[serde(default)]
-    whole_software: bool,
-    /// Reason for the audit log, at most 1,000 bytes.
-    #[schema(example = "The pump's network has a filter in front of it")]
-    reason: String,
 }
 
 /// Set the disposition of an exposure
@@ -73,17 +58,17 @@ async fn treat(
             seen.as_ref().map(Equipment::Seen).or(unseen.as_ref().map(Equipment::Unseen))?;
         let matcher = Matcher::new(&catalogue, &treatments);
         let assessed = matcher.assess_equipment(&asked.principal.tenant, equipment);
-        ExposureView::of(&assessed, &assessed.exposure(matcher.position(advisory)?)?, deadlines)
+        exposure_view(&assessed, &assessed.exposure(matcher.position(advisory)?)?, deadlines)
     };
     let before = view().ok_or_else(no_such)?;
     if remedy.is_none()
-        && let Some(wider) = before.wider_decision(request.whole_software)
+        && let Some(wider) = add_wider_decision(&before, request.whole_software)
     {
         let problem =
             Problem::from(refusal(format!("The device has no such decision to undo: {wider}.")));
         return Err(problem.hint("Undo that decision, or record another one for this device."));
     }
-    let software = before.software();
+    let software = exposed_software(&before);
     let subject = if request.whole_software {
         format!("{SOFTWARE_PREFIX}{software}")
     } else {

@@ -1,25 +1,11 @@
 //! `POST /models/firmware-list`: the equipment list that is right about a model's firmware.
 
+use wardmesh_model::vulnerabilities::models::FirmwareListRequest;
+
 use crate::routes::prelude::*;
 
 operations! {
     POST "/api/v1/models/firmware-list" => confirm: LABEL, Tenant, Page, Seconds, Never, Bearer;
-}
-
-/// The list that is right about a model's firmware.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct FirmwareListRequest {
-    /// Manufacturer, as listed.
-    #[serde(default)]
-    vendor: String,
-    /// Model name, as listed. Empty for equipment without a listed model.
-    model: String,
-    /// Name of the list.
-    list: String,
-    /// Reason for the audit log, at most 1,000 bytes.
-    #[serde(default)]
-    reason: String,
 }
 
 /// Confirm the list that has a model's right firmware

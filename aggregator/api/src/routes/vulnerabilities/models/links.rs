@@ -1,12 +1,13 @@
 //! `/models/products` and `/models/links`: the sources' products that a model is, or may be.
 
 use wardmesh_domain::documents::ProductLink;
+use wardmesh_model::vulnerabilities::models::{ImportedLinks, LinkRequest, LinkView};
+use wardmesh_model::vulnerabilities::products::ModelProducts;
 use wardmesh_vulnerabilities::exposures::{Decision, Relation, read_links, read_product};
 
 use super::{ModelParameters, named};
 use crate::http::body::Table;
 use crate::query::propose::label;
-use crate::query::vulnerabilities::products::ModelProducts;
 use crate::routes::prelude::*;
 use crate::routes::vulnerabilities::exposures::read_model;
 
@@ -35,19 +36,6 @@ async fn products(api: Api, asked: Asked) -> Reply {
     Ok(fresh.one(api.view(&asked).applied(), products))
 }
 
-/// One decision about a model and a product.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-struct LinkView {
-    /// Manufacturer; empty if the units have none.
-    vendor: String,
-    /// Model name.
-    model: String,
-    /// `is`, `is_not`, or `imported` until somebody confirms it.
-    relation: &'static str,
-    /// `vendor:name`, as a source has it.
-    product: String,
-}
-
 /// List the links from models to products
 #[describe(tag = "advisories", operation_id = "list_model_links",
     params(PageParameters, ReadParameters),
@@ -69,25 +57,6 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     };
     rows.sort_by_cached_key(key);
     request.answer(&view, rows.into_iter(), key, Clone::clone)
-}
-
-/// Decisions about one model. Products that are not named keep their relation.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct LinkRequest {
-    /// Manufacturer. Omit it only if the units have none.
-    vendor: Option<String>,
-    /// Model name.
-    model: String,
-    /// The products that are this model or its firmware. They win over the other two lists.
-    #[serde(default)]
-    is: Vec<String>,
-    /// The candidates that are not. This removes no automatic match.
-    #[serde(default)]
-    is_not: Vec<String>,
-    /// The products whose decision is withdrawn.
-    #[serde(default)]
-    undecided: Vec<String>,
 }
 
 /// Link a model to products, or reject candidates
@@ -117,15 +86,6 @@ async fn decide(api: Api, asked: Asked, Body(request): Body<LinkRequest>) -> Rep
     api.freshen(&asked, Consistency::Leader).await?;
     let (index, _) = api.decide_products(&asked, decisions, true).await?;
     Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
-}
-
-/// The result of importing links.
-#[derive(Debug, Serialize, ToSchema)]
-struct ImportedLinks {
-    /// Number of links and rejections that were read. Without `confirm`, rejections are left out.
-    rows: usize,
-    /// Number of models whose links changed. A product that people here have decided keeps its relation.
-    models_changed: usize,
 }
 
 /// Import links from models to products

@@ -2,6 +2,7 @@
 
 use wardmesh_domain::documents::ModelSupport;
 use wardmesh_domain::state::resources::documents::Change;
+use wardmesh_model::vulnerabilities::models::SupportRequest;
 
 use crate::query::propose::label;
 use crate::routes::prelude::*;
@@ -9,21 +10,6 @@ use crate::routes::vulnerabilities::exposures::read_model;
 
 operations! {
     PUT "/api/v1/models/support" => set: LABEL, Tenant, Page, Seconds, Never, Bearer;
-}
-
-/// The end of a model's support.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct SupportRequest {
-    /// Manufacturer. Omit for any.
-    vendor: Option<String>,
-    /// Model name, in any spelling that the product catalogue knows.
-    model: String,
-    /// The last day of support; `null` removes it.
-    #[schema(example = "2028-06-30")]
-    date: Option<String>,
-    /// The source of the date, such as a letter.
-    source: Option<String>,
 }
 
 /// Set the end of a model's support

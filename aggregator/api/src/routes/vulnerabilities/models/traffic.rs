@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_model::vulnerabilities::models::{ModelConnection, ModelTraffic, PolicyOutcome};
 use wardmesh_query::inventory::device_search::Attribute;
 use wardmesh_segmentation::firmware::{Comparison, outcome};
 use wardmesh_segmentation::ruleset::Ruleset;
@@ -17,57 +18,6 @@ const NEEDS_MAX: usize = 200;
 
 operations! {
     GET "/api/v1/models/traffic" => compare: SEE, Sites, Scan, Seconds, Never, Bearer;
-}
-
-/// The connections of a model's units.
-#[derive(Debug, Serialize, ToSchema)]
-struct ModelTraffic {
-    /// Start of the period.
-    since: String,
-    /// Number of units.
-    units: usize,
-    /// Those whose traffic was read: up to 20 of each site and firmware.
-    sampled: usize,
-    /// Those of them with any traffic, by firmware. A version that is missing here could not be compared.
-    observed: BTreeMap<String, usize>,
-    /// Up to 200 kinds of connection: first those that a newer firmware introduced, then the most common.
-    connections: Vec<ModelConnection>,
-    /// Number of kinds of connection.
-    connection_count: usize,
-}
-
-/// One kind of connection.
-#[derive(Debug, Serialize, ToSchema)]
-struct ModelConnection {
-    /// `outbound` if the unit opens it, or else `inbound`.
-    direction: &'static str,
-    /// Such as `hl7 tcp/2575`.
-    service: String,
-    /// The name or address of an external host, or the class of an internal one.
-    peer: String,
-    /// Whether the peer is external.
-    external: bool,
-    /// Sites where it was seen.
-    sites: Vec<String>,
-    /// Units that have it, by firmware.
-    versions: BTreeMap<String, usize>,
-    /// The oldest firmware that has it, if an older one was observed without it.
-    introduced_by: Option<String>,
-    /// For such a connection, what each site's policies would do.
-    policies: Vec<PolicyOutcome>,
-}
-
-/// The effect of one site's rules on a connection.
-#[derive(Debug, Serialize, ToSchema)]
-struct PolicyOutcome {
-    /// Policy name.
-    policy: String,
-    /// Site.
-    site: String,
-    /// Whether these rules are deployed, rather than only simulated or approved.
-    deployed: bool,
-    /// `blocked`, `allowed`, or `check` if the service is allowed only to other hosts.
-    outcome: &'static str,
 }
 
 /// Each site's deployed rules for the units, or else its simulated ones.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use wardmesh_domain::state::resources::risk_history::{DAYS_MAX, RiskHistory, RiskTally, day};
+use wardmesh_model::vulnerabilities::risks::RiskDay;
 use wardmesh_query::inventory::device_search::Filter;
 use wardmesh_vulnerabilities::risk::{LEVELS, tally};
 
@@ -14,34 +15,15 @@ operations! {
     GET "/api/v1/risks/trend" => list: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
-/// The risk of the devices that were known on one day.
-#[derive(Debug, Serialize, ToSchema)]
-struct RiskDay {
-    /// UTC date.
-    date: String,
-    /// Time of the day's last measurement; null for today, which is computed for each request.
-    measured_at: Option<String>,
-    /// Devices seen on the network, without external hosts.
-    devices: u64,
-    /// Mean risk score.
-    mean_score: f64,
-    /// Highest risk score.
-    max_score: u8,
-    /// Devices at each risk level.
-    levels: BTreeMap<String, u64>,
-}
-
-impl RiskDay {
-    fn of((at, tally): &(Timestamp, RiskTally), today: u64) -> Self {
-        let names = LEVELS.iter().map(|(name, _)| (*name).to_owned());
-        Self {
-            date: format!("{:.10}", time(*at)),
-            measured_at: (day(*at) < today).then(|| time(*at)),
-            devices: tally::devices(tally),
-            mean_score: tally::mean(tally),
-            max_score: tally.max_score,
-            levels: names.zip(tally.levels.iter().copied()).collect(),
-        }
+fn risk_day((at, tally): &(Timestamp, RiskTally), today: u64) -> RiskDay {
+    let names = LEVELS.iter().map(|(name, _)| (*name).to_owned());
+    RiskDay {
+        date: format!("{:.10}", time(*at)),
+        measured_at: (day(*at) < today).then(|| time(*at)),
+        devices: tally::devices(tally),
+        mean_score: tally::mean(tally),
+        max_score: tally.max_score,
+        levels: names.zip(tally.levels.iter().copied()).collect(),
     }
 }
 
@@ -73,7 +55,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     let shown = days
         .range(today.saturating_sub(period - 1)..)
         .filter(|(_, one)| tally::devices(&one.1) > 0);
-    request.answer(&view, shown, |(day, _)| day.to_be_bytes(), |(_, one)| RiskDay::of(one, today))
+    request.answer(&view, shown, |(day, _)| day.to_be_bytes(), |(_, one)| risk_day(one, today))
 }
 
 /// The sum of some sites' histories, or the history of the tenant, by day.

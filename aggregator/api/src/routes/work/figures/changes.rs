@@ -5,45 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::risk_history::day;
 use wardmesh_inventory::summary::DeviceSummary;
+use wardmesh_model::envelope::Meta;
+use wardmesh_model::work::figures::{ChangedDevice, FigureChange};
 
-use crate::http::page::Meta;
-use crate::query::inventory::device_row::RiskView;
+use crate::query::inventory::device_row::risk::risk_view;
 use crate::query::work::figures::members::{self, MEMBERS_MAX, Move, WEEK_DAYS};
 use crate::query::work::figures::{FIGURES, Figure, history};
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/figures/changes" => list: SEE, Sites, Page, Seconds, List, Bearer;
-}
-
-/// A device that a figure counts now or counted a week ago, but not both.
-#[derive(Debug, Serialize, ToSchema)]
-struct FigureChange {
-    /// Device ID.
-    id: String,
-    /// `added` if the figure counts it now, else `removed`.
-    change: &'static str,
-    /// Its present state; null if it was deleted or has left the caller's sites.
-    device: Option<ChangedDevice>,
-}
-
-/// The present state of a device behind a change.
-#[derive(Debug, Serialize, ToSchema)]
-struct ChangedDevice {
-    /// Display name.
-    name: String,
-    /// Device class.
-    class: Option<String>,
-    /// Physical location, or else the care area.
-    location: Option<String>,
-    /// Sites of the device.
-    sites: Vec<String>,
-    /// Whether it was first seen within the week.
-    new: bool,
-    /// Whether it is retired.
-    retired: bool,
-    /// Risk score and its reasons.
-    risk: RiskView,
 }
 
 fn figure(asked: &Asked) -> Result<&'static Figure, Problem> {
@@ -114,7 +85,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
                 sites: device.sites.iter().map(|presence| presence.site.to_string()).collect(),
                 new: device.first_seen >= week_start,
                 retired: risk.assessed.is_retired,
-                risk: risk.into(),
+                risk: risk_view(risk),
             };
             states.insert(id, state);
         });

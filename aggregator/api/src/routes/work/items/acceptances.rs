@@ -1,42 +1,13 @@
 //! `/acceptances`: the register of accepted and mitigated risks.
 
 use wardmesh_domain::state::vulnerabilities::device_dispositions::Remedy;
+use wardmesh_model::work::items::AcceptanceView;
 
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/acceptances" => list: SEE, Sites, Page, Seconds, List, Bearer;
     DELETE "/api/v1/acceptances/{id}" => end: JUDGE, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// A decision to accept or mitigate an exposure.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Acceptance)]
-struct AcceptanceView {
-    /// Its ID.
-    id: String,
-    /// Advisory ID.
-    advisory: String,
-    /// `accepted` or `mitigated`.
-    state: &'static str,
-    /// `device`, `model`, or `listed` for equipment that no sensor has seen.
-    scope: &'static str,
-    /// Device ID, for the scope `device`.
-    device: Option<String>,
-    /// Name of the device or model.
-    name: String,
-    /// Sites; empty for all.
-    sites: Vec<String>,
-    /// Reason.
-    reason: String,
-    /// Who decided.
-    by: String,
-    /// When.
-    at: String,
-    /// Expiry; null for none.
-    until: Option<String>,
-    /// Whether it has expired.
-    expired: bool,
 }
 
 /// List accepted and mitigated risks

@@ -5,9 +5,11 @@ use std::time::Duration;
 use wardmesh_domain::state::detection::findings::NOTE_LENGTH_MAX;
 use wardmesh_domain::state::detection::work::{Edit, Origin};
 use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_model::members::Change;
+use wardmesh_model::work::items::{NewWorkItem, WorkUpdate, WorkView};
 
-use super::{WorkView, find, number};
-use crate::http::body::{Change, given, web_link};
+use super::{find, number};
+use crate::http::body::web_link;
 use crate::query::format::deadline;
 use crate::query::propose::{label, text};
 use crate::query::work::items::{CreatedWork, WorkRequest, selection};
@@ -18,72 +20,6 @@ const DAY: Duration = Duration::from_hours(24);
 operations! {
     POST "/api/v1/work-items" => create: JUDGE, Sites, Page, Seconds, Never, Bearer;
     PATCH "/api/v1/work-items/{id}" => update: JUDGE, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// A new work item. Exactly one of `advisory`, `recall`, `remedy`, `finding`, `devices` and `filter` is required.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct NewWorkItem {
-    /// Advisory ID or CVE.
-    advisory: Option<String>,
-    /// Recall number.
-    recall: Option<String>,
-    /// A `key` of `/risks/actions`.
-    remedy: Option<String>,
-    /// ID of an incident or another finding.
-    finding: Option<String>,
-    /// Device IDs. Work on a selection needs a title.
-    #[serde(default)]
-    devices: Vec<String>,
-    /// A selection by the filters of `/devices`, such as `class=infusion-pump&location=ICU`. It is evaluated once.
-    filter: Option<String>,
-    /// Sites; by default all of the caller's.
-    #[serde(default)]
-    sites: Vec<String>,
-    /// For a recall: the firmware from which a unit counts as fixed.
-    fixed_version: Option<String>,
-    /// Title; by default that of the subject.
-    title: Option<String>,
-    /// Responsible person or team.
-    owner: Option<String>,
-    /// A date, which means its end in UTC, an RFC 3339 time, or a span such as `14d`. By default it follows from the urgency, or else the severity.
-    due: Option<String>,
-    /// Number of a ticket in another system.
-    ticket: Option<String>,
-    /// HTTP or HTTPS link to that ticket.
-    ticket_url: Option<String>,
-    /// A first note. Do not include patient names.
-    note: Option<String>,
-}
-
-/// A change to a work item. Omitted fields are unchanged, and `null` clears the owner or ticket.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields, default)]
-pub(super) struct WorkUpdate {
-    /// Title.
-    title: Option<String>,
-    /// Responsible person or team.
-    #[serde(deserialize_with = "given")]
-    #[schema(value_type = Option<String>)]
-    owner: Change<String>,
-    /// A date, an RFC 3339 time, or a span from now such as `14d`.
-    due: Option<String>,
-    /// Number of a ticket in another system.
-    #[serde(deserialize_with = "given")]
-    #[schema(value_type = Option<String>)]
-    ticket: Change<String>,
-    /// HTTP or HTTPS link to that ticket.
-    #[serde(deserialize_with = "given")]
-    #[schema(value_type = Option<String>)]
-    ticket_url: Change<String>,
-    /// A note to add. Closing an item with open units requires one.
-    note: Option<String>,
-    /// `closed` or `open`.
-    status: Option<String>,
-    /// Units to mark as done, by ID.
-    done: Vec<String>,
-    /// Units to reopen, by ID.
-    reopen: Vec<String>,
 }
 
 fn due(text: &str, now: Timestamp) -> Result<Timestamp, Problem> {
@@ -102,39 +38,37 @@ fn unit_id(text: &str) -> Result<DeviceId, Problem> {
         .map_err(|_| Problem::field("/done", format!("'{text:.80}' is not the ID of a unit")))
 }
 
-impl WorkUpdate {
-    fn read(self, now: Timestamp) -> Result<Edit, Problem> {
-        let line = |member, change: Change<String>| {
-            change.map(|text| label(member, text.as_deref())).transpose()
-        };
-        let ticket_url = web_link("/ticket_url", self.ticket_url)?;
-        let closes = match self.status.as_deref() {
-            None => None,
-            Some(word @ ("closed" | "open")) => Some(word == "closed"),
-            Some(_) => return Err(Problem::field("/status", "must be closed or open")),
-        };
-        if let Some(id) = self.done.iter().find(|id| self.reopen.contains(id)) {
-            return Err(Problem::field(
-                "/reopen",
-                format!("'{id:.80}' cannot be marked done and reopened at once"),
-            ));
-        }
-        let units =
-            self.done.iter().map(|id| (id, true)).chain(self.reopen.iter().map(|id| (id, false)));
-        Ok(Edit {
-            title: line("/title", self.title.map(Some))?.filter(|title| !title.is_empty()),
-            owner: line("/owner", self.owner)?,
-            due: self.due.map(|text| due(&text, now)).transpose()?,
-            ticket: line("/ticket", self.ticket)?,
-            ticket_url,
-            note: text("/note", self.note.map(Some), NOTE_LENGTH_MAX)?
-                .filter(|note| !note.trim().is_empty()),
-            closes,
-            units: units
-                .map(|(id, is_done)| Ok((unit_id(id)?, is_done)))
-                .collect::<Result<_, Problem>>()?,
-        })
+fn read_work_update(update: WorkUpdate, now: Timestamp) -> Result<Edit, Problem> {
+    let line = |member, change: Change<String>| {
+        change.map(|text| label(member, text.as_deref())).transpose()
+    };
+    let ticket_url = web_link("/ticket_url", update.ticket_url)?;
+    let closes = match update.status.as_deref() {
+        None => None,
+        Some(word @ ("closed" | "open")) => Some(word == "closed"),
+        Some(_) => return Err(Problem::field("/status", "must be closed or open")),
+    };
+    if let Some(id) = update.done.iter().find(|id| update.reopen.contains(id)) {
+        return Err(Problem::field(
+            "/reopen",
+            format!("'{id:.80}' cannot be marked done and reopened at once"),
+        ));
     }
+    let units =
+        update.done.iter().map(|id| (id, true)).chain(update.reopen.iter().map(|id| (id, false)));
+    Ok(Edit {
+        title: line("/title", update.title.map(Some))?.filter(|title| !title.is_empty()),
+        owner: line("/owner", update.owner)?,
+        due: update.due.map(|text| due(&text, now)).transpose()?,
+        ticket: line("/ticket", update.ticket)?,
+        ticket_url,
+        note: text("/note", update.note.map(Some), NOTE_LENGTH_MAX)?
+            .filter(|note| !note.trim().is_empty()),
+        closes,
+        units: units
+            .map(|(id, is_done)| Ok((unit_id(id)?, is_done)))
+            .collect::<Result<_, Problem>>()?,
+    })
 }
 
 /// Create a work item
@@ -179,7 +113,7 @@ async fn create(api: Api, asked: Asked, Body(new): Body<NewWorkItem>) -> Reply {
         note: new.note,
         ..WorkUpdate::default()
     };
-    let edit = update.read(api.view(&asked).at())?;
+    let edit = read_work_update(update, api.view(&asked).at())?;
     let request = WorkRequest { origin, subject, selected, sites: new.sites, fixed_version, edit };
     let CreatedWork { number, index } = api.create_work(&asked, request).await?;
     Ok(applied_at(
@@ -201,7 +135,7 @@ async fn update(
 ) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let number = number(&id)?;
-    let edit = update.read(api.view(&asked).at())?;
+    let edit = read_work_update(update, api.view(&asked).at())?;
     let index = api.change_work(&asked, number, edit).await?;
     Ok(applied_at(index, Json(find(&api, &asked, number).await?).into_response()))
 }

@@ -2,6 +2,7 @@
 
 use wardmesh_domain::documents::Deadlines;
 use wardmesh_domain::state::resources::documents::{ABSENT, Change};
+use wardmesh_model::work::items::{DeadlinesChange, DeadlinesView};
 
 use crate::query::work::items::Timeliness;
 use crate::routes::prelude::*;
@@ -13,36 +14,6 @@ operations! {
 
 /// Ten years.
 const DAYS_MAX: u16 = 3_650;
-
-/// The deadlines for flaws, and how well work has met its due dates.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Deadlines)]
-struct DeadlinesView {
-    /// Days for the urgency `now`.
-    now: u16,
-    /// Days for `soon`.
-    soon: u16,
-    /// Days for `routine`.
-    routine: u16,
-    /// Units that were finished by their due date, in the last quarter.
-    met: u64,
-    /// Units that were finished late in that time, or are still open after their due date.
-    missed: u64,
-    /// `met` as a percentage of both, rounded down; null if there are none.
-    met_percent: Option<u64>,
-}
-
-/// New deadlines. An absent one stays.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct DeadlinesChange {
-    /// Days for the urgency `now`.
-    now: Option<u16>,
-    /// Days for `soon`.
-    soon: Option<u16>,
-    /// Days for `routine`.
-    routine: Option<u16>,
-}
 
 fn current(view: &View<'_>, sites: &[SiteId]) -> Result<DeadlinesView, Problem> {
     let Deadlines { now, soon, routine, .. } = view.deadlines()?;

@@ -1,22 +1,13 @@
 //! `/tickets`: the tickets of a work item or a finding.
 
-use crate::query::work::tickets::Tickets;
+use wardmesh_model::work::items::NewTicket;
+use wardmesh_model::work::tickets::Tickets;
+
 use crate::routes::prelude::*;
 
 operations! {
     GET "/api/v1/tickets/{subject}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
     POST "/api/v1/tickets/{subject}" => request: JUDGE, Sites, Page, Seconds, Never, Bearer;
-}
-
-/// A request for a ticket.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewTicket {
-    /// Name of the connector; required if several could make it.
-    connector: Option<String>,
-    /// Replace a ticket that is `replaceable`.
-    #[serde(default)]
-    again: bool,
 }
 
 /// Get the tickets of a work item or a finding

@@ -5,6 +5,7 @@ use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_inventory::cmms::unseen::Unseen;
 use wardmesh_inventory::summary::display_name;
 use wardmesh_inventory::utilisation::{Calendar, DAYS, Load, quietest};
+use wardmesh_model::work::items::UnitView;
 
 use super::{given, number};
 use crate::http::choices::UnitStates;
@@ -16,43 +17,6 @@ const WINDOW: usize = 2;
 
 operations! {
     GET "/api/v1/work-items/{id}/units" => list: SEE, Sites, Page, Seconds, List, Bearer;
-}
-
-/// One device or listed unit of a work item.
-#[derive(Debug, Default, Serialize, ToSchema)]
-#[schema(as = WorkUnit)]
-struct UnitView {
-    /// Device ID, or an ID that starts with `asset_` if `seen` is false.
-    device: String,
-    /// Whether a sensor has seen it.
-    seen: bool,
-    /// Display name.
-    name: String,
-    /// Site.
-    site: Option<String>,
-    /// `open`, `fixed` (it reports a fixed version), `done` (by a person or a list), `deferred` or `removed`.
-    state: &'static str,
-    /// Why it has that state.
-    reason: Option<String>,
-    /// The person who set the state.
-    by: Option<String>,
-    /// When the state was set.
-    at: String,
-    /// Current firmware.
-    firmware: Option<String>,
-    /// Serial number.
-    serial: Option<String>,
-    /// Asset tag.
-    asset_tag: Option<String>,
-    /// Location within the site.
-    location: Option<String>,
-    /// Switch and port, or access point.
-    attachment: Option<String>,
-    /// When a sensor last saw it.
-    last_seen: Option<String>,
-    /// Starts of two-hour windows in which it was observed idle in the last four weeks, such as `Tue 03:00`. Empty if none is known.
-    /// Confirm at the bedside.
-    idle: Vec<String>,
 }
 
 /// List the units of a work item

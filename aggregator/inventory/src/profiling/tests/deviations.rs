@@ -1,15 +1,15 @@
 //! What is new is told once, after it settled: when it fires, when it just does not, late events, and after a restart.
 
 use wardmesh_common::event::{Counter, Event, EventKind, Peer};
+use wardmesh_domain::mud::Allowed;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::command::{Action, UpdateFinding};
-use wardmesh_domain::state::intents::{Decision, Intent};
-use wardmesh_domain::state::testkit::*;
-use wardmesh_domain::mud::Allowed;
 use wardmesh_domain::state::detection::findings::{Finding, Status};
+use wardmesh_domain::state::intents::{Decision, Intent};
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::labels::{Label, Speaker};
 use wardmesh_domain::state::resources::v1::policies::Policy;
+use wardmesh_domain::state::testkit::*;
 
 use crate::testkit::{fleet_at, fleet_of_version};
 

@@ -47,7 +47,8 @@ fn one_device_for_the_whole_fleet_with_the_earliest_sight() {
 fn what_people_say_wins_and_stays() {
     let mut fleet = fleet_at(&["east"]);
     let mut feed = fleet.feed(1);
-    fleet.hear(&mut feed, &[says(PUMP, 5, &["dhcp.hostname=pump-7", "dhcp.vendor_class=Cisco AP"])]);
+    fleet
+        .hear(&mut feed, &[says(PUMP, 5, &["dhcp.hostname=pump-7", "dhcp.vendor_class=Cisco AP"])]);
     let device = fleet.device(PUMP).id;
     assert_eq!(fleet.device(PUMP).value(Field::Class), Some("access-point"));
     let said = fleet.decide(label(device, vec![], Field::Class, "infusion-pump"));
@@ -72,37 +73,36 @@ fn what_people_say_wins_and_stays() {
     );
 }
 
-    fn maker(fleet: &Fleet, mac: &str) -> Option<String> {
-        fleet.device(mac).vendor().map(|known| known.value.to_string())
-    }
+fn maker(fleet: &Fleet, mac: &str) -> Option<String> {
+    fleet.device(mac).vendor().map(|known| known.value.to_string())
+}
 
-    #[test]
-    fn a_newer_registry_names_makers_anew() {
-        let mut fleet = fleet_at(&["east"]);
-        let mut feed = fleet.feed(1);
-        // Of three blocks one is B. Braun's, one divided further, one nobody's.
-        let [known, divided, nobodys] =
-            ["00:12:21:00:00:01", "8c:1f:64:00:20:01", "00:cb:00:00:00:01"];
-        for mac in [known, divided, nobodys] {
-            fleet.hear(&mut feed, &[says(mac, 1, &[])]);
-        }
-        assert_eq!(maker(&fleet, known).unwrap(), "B. Braun");
-        assert_eq!((maker(&fleet, divided), maker(&fleet, nobodys)), (None, None));
-        let tenant = TenantId::default_tenant();
-        let block = |digits: &str, name: &str| (digits.to_owned(), name.to_owned());
-        let mut read = vec![block("001221", "Newer"), block("8C1F64002", "Small")];
-        assert_eq!(fleet.state.newer_blocks(&tenant, read.clone()), read);
-        let mut register = |blocks: Vec<Block>| {
-            let (tenant, by, reason) = (tenant.clone(), "t".to_owned(), String::new());
-            let intent = Intent::Register(blocks);
-            fleet.apply(Action::Decide(Decision { tenant, by, reason, intent })).receipt
-        };
-        assert!(matches!(register(vec![block("0012", "short")]), Receipt::Refused(_)));
-        assert_eq!(register(read.clone()), Receipt::Accepted);
-        read.push(block("FFFFFF", "other"));
-        assert_eq!(fleet.state.newer_blocks(&tenant, read), [block("FFFFFF", "other")]);
-        fleet.apply(Action::Tick);
-        assert_eq!(maker(&fleet, known).unwrap(), "Newer");
-        assert_eq!(maker(&fleet, divided).unwrap(), "Small");
-        assert_eq!(fleet.device(known).values(Field::Vendor), ["Newer"]);
+#[test]
+fn a_newer_registry_names_makers_anew() {
+    let mut fleet = fleet_at(&["east"]);
+    let mut feed = fleet.feed(1);
+    // Of three blocks one is B. Braun's, one divided further, one nobody's.
+    let [known, divided, nobodys] = ["00:12:21:00:00:01", "8c:1f:64:00:20:01", "00:cb:00:00:00:01"];
+    for mac in [known, divided, nobodys] {
+        fleet.hear(&mut feed, &[says(mac, 1, &[])]);
     }
+    assert_eq!(maker(&fleet, known).unwrap(), "B. Braun");
+    assert_eq!((maker(&fleet, divided), maker(&fleet, nobodys)), (None, None));
+    let tenant = TenantId::default_tenant();
+    let block = |digits: &str, name: &str| (digits.to_owned(), name.to_owned());
+    let mut read = vec![block("001221", "Newer"), block("8C1F64002", "Small")];
+    assert_eq!(fleet.state.newer_blocks(&tenant, read.clone()), read);
+    let mut register = |blocks: Vec<Block>| {
+        let (tenant, by, reason) = (tenant.clone(), "t".to_owned(), String::new());
+        let intent = Intent::Register(blocks);
+        fleet.apply(Action::Decide(Decision { tenant, by, reason, intent })).receipt
+    };
+    assert!(matches!(register(vec![block("0012", "short")]), Receipt::Refused(_)));
+    assert_eq!(register(read.clone()), Receipt::Accepted);
+    read.push(block("FFFFFF", "other"));
+    assert_eq!(fleet.state.newer_blocks(&tenant, read), [block("FFFFFF", "other")]);
+    fleet.apply(Action::Tick);
+    assert_eq!(maker(&fleet, known).unwrap(), "Newer");
+    assert_eq!(maker(&fleet, divided).unwrap(), "Small");
+    assert_eq!(fleet.device(known).values(Field::Vendor), ["Newer"]);
+}

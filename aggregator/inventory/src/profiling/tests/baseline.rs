@@ -3,10 +3,10 @@
 use wardmesh_common::event::Event;
 use wardmesh_domain::state::command::{Action, Command};
 use wardmesh_domain::state::detection::baseline::BASELINE_MAX;
-use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::testkit::*;
 use wardmesh_domain::state::detection::findings::Severity;
 use wardmesh_domain::state::detection::settings::LearningPeriod;
+use wardmesh_domain::state::intents::Intent;
+use wardmesh_domain::state::testkit::*;
 
 use super::deviations::{DAY, PUMP, expect, found, hear, pump, settle, speaks, watched_at_v4};
 use crate::testkit::fleet_of_version;

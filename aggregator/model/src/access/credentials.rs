@@ -1,0 +1,92 @@
+//! Requests and answers: credentials.
+
+use serde::{Deserialize, Serialize};
+
+use crate::ToSchema;
+use crate::choices::Roles;
+
+/// The authenticated caller.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct WhoAmI {
+    /// Name recorded in the audit log; `host` for the node's own host.
+    pub name: String,
+    /// RBAC roles.
+    pub roles: Vec<&'static str>,
+    /// The caller's tenant.
+    pub tenant: String,
+    /// Site scope; null for all sites.
+    pub sites: Option<Vec<String>>,
+    /// Token expiry time; null if there is none.
+    pub until: Option<String>,
+    /// The operations that the roles and scope allow, such as `GET /api/v1/sites`.
+    pub operations: Vec<String>,
+    /// The person's own name; null for a caller who is no person.
+    pub person: Option<String>,
+    /// The person's teams.
+    pub teams: Vec<String>,
+    /// The ID of the token or session, or a word such as `admin-token`.
+    pub credential: String,
+    /// Seconds without use after which the console session ends; null if there is no limit.
+    pub idle_timeout: Option<u64>,
+}
+
+/// Metadata of an API token, without the secret.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Credential)]
+pub struct CredentialView {
+    /// Credential ID.
+    #[schema(example = "crd_5feceb66ffc86f38")]
+    pub id: String,
+    /// Token status: `active`, `expired` or `revoked`.
+    pub state: &'static str,
+    /// Name of the token holder.
+    pub name: String,
+    /// RBAC role.
+    pub role: &'static str,
+    /// Tenant that the token can access.
+    pub tenant: String,
+    /// Site scope; empty for all sites.
+    pub sites: Vec<String>,
+    /// Expiry time.
+    pub until: String,
+    /// Time of last use, accurate to one hour.
+    pub used_at: Option<String>,
+    /// User who created the token.
+    pub by: String,
+    /// Creation time.
+    pub at: String,
+}
+
+/// Settings of a new API token.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewCredential {
+    /// Name of the user or service, at most 128 bytes. Recorded in the audit log.
+    #[schema(example = "grafana")]
+    pub name: String,
+    /// RBAC role.
+    #[schema(value_type = Roles, inline)]
+    pub role: String,
+    /// Site scope. Defaults to the caller's scope.
+    #[serde(default)]
+    pub sites: Vec<String>,
+    /// Tenant. Defaults to the caller's; only cluster administrators may choose another.
+    #[serde(default)]
+    pub tenant: Option<String>,
+    /// Token lifetime. Defaults to 90 days.
+    #[serde(default)]
+    #[schema(example = "30d")]
+    pub ttl: Option<String>,
+}
+
+/// A new API token with its secret.
+#[derive(Serialize, ToSchema)]
+pub struct CredentialCreated {
+    /// Secret token, shown once and not stored.
+    pub token: String,
+    /// After a sign-in: send it with the next one, which other clients' failures then do not delay.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_mark: Option<String>,
+    #[serde(flatten)]
+    pub credential: CredentialView,
+}

@@ -1,0 +1,155 @@
+//! Requests and answers: people.
+
+use serde::{Deserialize, Serialize};
+
+use crate::ToSchema;
+use crate::choices::Roles;
+
+/// A person to invite.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewPerson {
+    /// The person's own name.
+    pub name: String,
+    /// E-mail address, with which the person signs in.
+    pub address: String,
+    /// RBAC role.
+    #[schema(value_type = Roles, inline)]
+    pub role: String,
+    /// Site scope. Defaults to the caller's.
+    #[serde(default)]
+    pub sites: Vec<String>,
+    /// Teams. A team exists while it has a member.
+    #[serde(default)]
+    pub teams: Vec<String>,
+}
+
+/// A change to a person. Omitted members are unchanged.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct PersonChange {
+    /// The person's own name.
+    pub name: Option<String>,
+    /// E-mail address, only for a person whose identity provider sends none.
+    pub address: Option<String>,
+    /// RBAC role, only for a local account.
+    #[schema(value_type = Option<Roles>, inline)]
+    pub role: Option<String>,
+    /// Site scope, only for a local account. An empty list means all of the caller's sites.
+    pub sites: Option<Vec<String>>,
+    /// All teams.
+    pub teams: Option<Vec<String>>,
+    /// Whether all access is ended.
+    pub disabled: Option<bool>,
+}
+
+/// The successors of a person.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Successors {
+    /// The person or team that gets the open work items and findings.
+    pub work_to: Option<String>,
+    /// The person who becomes responsible for the service and group tokens. Their secrets stay the same.
+    pub tokens_to: Option<String>,
+}
+
+/// An account to join.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct JoinedAccount {
+    /// The ID of a person from single sign-on.
+    pub account: String,
+}
+
+/// A person or team that can own work.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Owner {
+    /// The value for `owner` and `assignee`.
+    pub id: String,
+    /// The name to show.
+    pub name: String,
+    /// `person` or `team`.
+    pub kind: &'static str,
+}
+
+/// A link that sets a password and a second factor. It works once, and is shown once.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Invitation)]
+pub struct InvitationView {
+    /// The whole link. It starts with `http.public_url`, or else with the address at which the node was asked.
+    pub link: String,
+    /// Its path and query.
+    pub path: String,
+    /// Expiry time.
+    pub until: String,
+    /// One sentence for each further effect.
+    pub notes: Vec<String>,
+}
+
+/// A token for which a person is responsible.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct PersonToken {
+    /// Credential ID. A group's token starts with `grp_`.
+    pub id: String,
+    /// The name of the token, or of the device group.
+    pub name: String,
+    /// `personal` and `admin` tokens end with the person's access; `service` and `group` tokens outlast it.
+    pub kind: &'static str,
+    /// Expiry time.
+    pub until: String,
+}
+
+/// A person with their tokens and open work.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct PersonDetail {
+    #[serde(flatten)]
+    pub person: PersonView,
+    /// The valid tokens.
+    pub tokens: Vec<PersonToken>,
+    /// The IDs from single sign-on that sign in as this person.
+    pub joined_accounts: Vec<String>,
+    /// Open work items that the person owns.
+    pub open_work_items: usize,
+    /// Open findings that are assigned to the person.
+    pub open_findings: usize,
+    /// After a change, one sentence for each further effect.
+    pub notes: Vec<String>,
+}
+
+/// A named person.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Person)]
+pub struct PersonView {
+    /// The name in the audit log, which never changes: the address, or `oidc:` and the earliest name from single sign-on.
+    pub id: String,
+    /// The person's own name.
+    pub name: String,
+    /// E-mail address.
+    pub address: Option<String>,
+    /// RBAC roles.
+    pub roles: Vec<&'static str>,
+    /// Site scope; null for all sites.
+    pub sites: Option<Vec<String>>,
+    /// Teams.
+    pub teams: Vec<String>,
+    /// `password` or `oidc`.
+    pub method: &'static str,
+    /// `active`, `invited`, `disabled`, `joined`, or `needs-enrolment` if the link has expired or this node's account key differs.
+    pub state: &'static str,
+    /// The administrator who issued the account.
+    pub issuer: Option<String>,
+    /// Unused recovery codes; null without a local account.
+    pub recovery_codes: Option<usize>,
+    /// The names of the valid service, admin and group tokens that this person made or took over.
+    pub issued_tokens: Vec<String>,
+    /// The time at which the issuer's link was used; null before 0.5.0.
+    pub issued_at: Option<String>,
+    /// The time of the latest sign-in; null if there was none since 0.5.0.
+    pub last_sign_in: Option<String>,
+    /// Whether the local account has one, or the latest single sign-on proved one; null if that is not known.
+    pub second_factor: Option<bool>,
+    /// The number of valid tokens, personal ones included.
+    pub live_tokens: usize,
+    /// The ID of the person to whom this account from single sign-on was joined.
+    pub joined_to: Option<String>,
+}

@@ -1,0 +1,75 @@
+//! Requests and answers: exceptions.
+
+use serde::{Deserialize, Serialize};
+use wardmesh_common::id::DeviceId;
+
+use crate::ToSchema;
+use crate::choices::Rules;
+
+/// A reason why findings are not raised or not shown.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Exception)]
+pub struct ExceptionView {
+    /// Exception ID.
+    pub id: String,
+    /// `suppression`, `expected`, `role` or `vendor`.
+    pub kind: &'static str,
+    /// Names, addresses or prefixes of the acting hosts; empty for any.
+    pub who: Vec<String>,
+    /// A rule, a role or a vendor; null for every rule.
+    pub what: Option<String>,
+    /// Names, addresses, domains, services or classes of the targets; empty for any.
+    pub targets: Vec<String>,
+    /// Site ID; null for every site.
+    pub site: Option<String>,
+    /// Start time, if it is known.
+    pub from: Option<String>,
+    /// End time; null if it has none.
+    pub until: Option<String>,
+    /// `scheduled`, `active` or `ended`.
+    pub status: &'static str,
+    /// The reason given.
+    pub reason: String,
+    /// The user or token that added it.
+    pub by: String,
+    /// Times that it applied, at most one for each minute of traffic. Counted from apply version 4.
+    pub applied: u64,
+    /// Event time at which it last applied.
+    pub last_applied: Option<String>,
+    /// Number of findings that it hides now. The other kinds than `suppression` hide none.
+    pub hidden: usize,
+}
+
+/// A suppression of the findings that match every given field.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewException {
+    /// Match findings of this rule.
+    #[schema(value_type = Option<Rules>, inline)]
+    pub rule: Option<String>,
+    /// Match findings that concern only this site.
+    pub site: Option<String>,
+    /// Match findings whose devices all have one of these addresses or prefixes, at most 256.
+    #[serde(default)]
+    pub hosts: Vec<String>,
+    /// Match findings of the behaviour rules whose targets are all under this domain, or in this prefix.
+    #[schema(example = "example.com")]
+    pub target: Option<String>,
+    /// Start time (RFC 3339). The default is now.
+    pub from: Option<String>,
+    /// End time (RFC 3339). It may be left out with a target, or with a rule and hosts.
+    #[schema(example = "2027-01-31T00:00:00Z")]
+    pub until: Option<String>,
+    /// IANA time zone of a `from` or `until` without an offset, such as `2027-01-30T22:00`.
+    #[schema(example = "Europe/Berlin")]
+    pub tz: Option<String>,
+    /// Reason for the audit log, at most 1,000 bytes.
+    #[schema(example = "Switch maintenance")]
+    pub reason: String,
+    /// Only `/suppressions` takes a device.
+    #[serde(skip)]
+    pub device: Option<DeviceId>,
+    /// A finding's `subject`. With the rule `indicator-seen`, it needs no end.
+    #[serde(default)]
+    pub subject: Option<String>,
+}

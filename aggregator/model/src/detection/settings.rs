@@ -1,0 +1,120 @@
+//! Requests and answers: settings.
+
+use serde::{Deserialize, Serialize};
+
+use crate::ToSchema;
+
+/// A learning period.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewLearningPeriod {
+    /// Site ID. Without it, the period applies to every site that has none of its own.
+    pub site: Option<String>,
+    /// A duration from `0s` to `365d`, or `null` for the default.
+    #[schema(example = "14d")]
+    pub period: Option<String>,
+    /// Reason for the audit log.
+    #[serde(default)]
+    pub reason: String,
+}
+
+/// A host and its role.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct HostAuthorisation {
+    /// Site ID. Without it, a private address has the role at its network's home, and a public one at every site.
+    pub site: Option<String>,
+    /// An IP address, or a prefix no wider than /24 (IPv6: /64).
+    #[schema(example = "10.80.0.20")]
+    pub address: String,
+    /// `administration`, `scanner`, `monitoring`, `proxy`, `dhcp-server`, `dns-server`, `router` or `pump-server`.
+    #[schema(example = "scanner")]
+    pub role: String,
+    /// Reason for the audit log.
+    #[serde(default)]
+    pub reason: String,
+}
+
+/// An authorised host.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+#[schema(as = AuthorisedHost)]
+pub struct HostView {
+    /// Site ID; `null` for every site.
+    pub site: Option<String>,
+    /// Prefix in CIDR notation.
+    pub address: String,
+    /// The job that the host may do.
+    pub role: &'static str,
+    /// The user or token that authorised it.
+    pub by: String,
+    /// The reason given.
+    pub reason: String,
+}
+
+/// Whether one behaviour can be detected at one site.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct BehaviourCoverage {
+    /// Site ID.
+    pub site: String,
+    /// The behaviour.
+    pub behaviour: &'static str,
+    /// The rule of its findings; empty for what no rule can see.
+    pub rule: &'static str,
+    /// Its ATT&CK tactics; empty for incidents.
+    pub tactic: &'static str,
+    /// `watched`, `learning` or `not_visible`.
+    pub state: &'static str,
+    /// Why it is not watched, or where it is.
+    pub reason: String,
+}
+
+/// The reason for a decision about an expected behaviour.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ExpectationReason {
+    /// Reason for the audit log. Marking a behaviour as expected requires one.
+    #[serde(default)]
+    pub reason: String,
+}
+
+/// One source that may do something to one target.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ExpectedBehaviour {
+    /// ID of the decision, which all targets of one finding share.
+    pub id: u64,
+    /// Site ID.
+    pub site: String,
+    /// Detection rule.
+    pub rule: String,
+    /// Device ID, address or VPN pool; empty for a rule without a source.
+    pub source: String,
+    /// Name of the source.
+    pub source_name: String,
+    /// Device ID, address, domain or service; empty for an act on a whole network.
+    pub target: String,
+    /// Name of the target.
+    pub target_name: String,
+    /// The user or token that decided.
+    pub by: String,
+    /// The reason given.
+    pub reason: String,
+    /// Time of the decision.
+    pub at: String,
+}
+
+/// A link template.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewPacketLink {
+    /// Site ID.
+    pub site: String,
+    /// A URL with any of `{community_id}`, `{source}`, `{destination}`, `{port}`, and `{start}` and `{end}`
+    /// in Unix seconds. `null` removes the link.
+    #[schema(
+        example = "https://arkime.example.org/sessions?expression=communityId==%22{community_id}%22&startTime={start}&stopTime={end}"
+    )]
+    pub template: Option<String>,
+    /// Reason for the audit log.
+    #[serde(default)]
+    pub reason: String,
+}

@@ -1,0 +1,220 @@
+//! Requests and answers: device row.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use serde::Serialize;
+use wardmesh_common::net::MacAddress;
+use wardmesh_common::time::Timestamp;
+use wardmesh_inventory::uses::Use;
+
+use crate::ToSchema;
+use crate::inventory::units::ServiceState;
+use crate::members::{displayed_all, moment};
+
+/// A device summary; get the device for full details. Unknown values are null or empty.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct DeviceRow<'a> {
+    /// Device ID. It starts with `asset_` if `seen` is false.
+    pub id: String,
+    /// False for listed equipment that no sensor has seen.
+    pub seen: bool,
+    #[serde(flatten)]
+    pub service: ServiceState,
+    #[serde(flatten)]
+    pub sharing: AddressSharing,
+    /// Device class.
+    pub class: Option<&'a str>,
+    /// Manufacturer.
+    pub vendor: Option<&'a str>,
+    /// Model name.
+    pub model: Option<&'a str>,
+    /// Category: `medical`, `it`, `network`, `building` or `personal`.
+    pub category: Option<&'a str>,
+    /// Operating system.
+    pub os: Option<&'a str>,
+    /// Firmware version.
+    pub firmware: Option<&'a str>,
+    /// Serial number.
+    pub serial: Option<&'a str>,
+    /// Hospital asset tag, if assigned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub asset_tag: Option<&'a str>,
+    /// Display name, if assigned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<&'a str>,
+    /// The most readable identifier: the assigned name, a host name, an AE title, the asset tag, the serial number,
+    /// an HL7 unit's name or an address.
+    pub display_name: String,
+    /// Physical location, if assigned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub location: Option<&'a str>,
+    /// Criticality, if assigned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub criticality: Option<&'a str>,
+    /// Lifecycle stage, if assigned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lifecycle: Option<&'a str>,
+    /// Sites where the device was seen, in discovery order.
+    pub sites: Vec<&'a str>,
+    /// MAC addresses.
+    #[serde(serialize_with = "displayed_all")]
+    #[schema(value_type = Vec<String>)]
+    pub macs: Vec<MacAddress>,
+    /// Observed IP addresses, most recent first.
+    #[serde(serialize_with = "displayed_all")]
+    #[schema(value_type = Vec<String>)]
+    pub ips: Vec<IpAddr>,
+    /// Hostnames.
+    pub hostnames: Vec<&'a str>,
+    /// DICOM application entity (AE) titles.
+    pub ae_titles: Vec<&'a str>,
+    /// HL7 equipment identifier, if that is the device's identity.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unit_id: Option<&'a str>,
+    /// Whether sites, addresses or names were truncated in this summary.
+    pub more: bool,
+    /// Whether the device forwards the packets of other hosts.
+    pub router: bool,
+    /// Whether this is a host outside the tenant's networks, which counts in no total.
+    pub external: bool,
+    /// Prefix of the configured network that the device is in, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub network: Option<String>,
+    /// Zone of that network, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub zone: Option<&'a str>,
+    /// Time of the earliest event at any site; null if `seen` is false.
+    #[serde(serialize_with = "moment")]
+    #[schema(value_type = Option<String>, required)]
+    pub first_seen: Option<Timestamp>,
+    /// Time of the latest event; null if `seen` is false.
+    #[serde(serialize_with = "moment")]
+    #[schema(value_type = Option<String>, required)]
+    pub last_seen: Option<Timestamp>,
+    /// Number of events, deduplicated across sensors.
+    pub events: u64,
+    /// Risk score and its reasons.
+    pub risk: RiskView,
+    /// The switch port or access point.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attachment: Option<AttachmentView>,
+    /// Tags.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub tags: Vec<&'a str>,
+    /// Values of custom fields.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub fields: BTreeMap<&'a str, &'a str>,
+}
+
+/// Where a device is plugged in or associated.
+#[derive(Debug, Hash, Serialize, ToSchema)]
+#[schema(as = Attachment)]
+pub struct AttachmentView {
+    /// The place in words.
+    pub summary: String,
+    /// Site ID.
+    pub site: String,
+    /// Name of the switch or wireless controller, or else its address.
+    pub switch: String,
+    /// Its IP address.
+    pub switch_address: Option<String>,
+    /// Switch port.
+    pub port: Option<String>,
+    /// The numbers by which a DHCP relay names the port. They need not be the port's own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub circuit_id: Option<String>,
+    /// Name or MAC address of the access point.
+    pub access_point: Option<String>,
+    /// Wireless network.
+    pub ssid: Option<String>,
+    /// VLAN ID.
+    pub vlan: Option<u16>,
+    /// MAC addresses on the port; null if the source does not show them.
+    pub addresses_on_port: Option<u16>,
+    /// `radius`, `snmp`, `import`, `lldp`, `cdp` or `dhcp`. A DHCP relay may name its own interface instead of the port.
+    pub source: String,
+    /// Time of the first report.
+    pub first_seen: String,
+    /// Time of the latest report.
+    pub last_seen: String,
+    /// Whether the device has left, its session has stopped, or the switch no longer lists it.
+    pub ended: bool,
+}
+
+/// A device's values that follow from several sources. Each equals its field in `/lists/devices`.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct InEffect {
+    /// By its label, or else by its class; null if neither tells.
+    pub life_support: Option<bool>,
+    /// `low`, `medium`, `high` or `critical`, by its labels or else by its class; null if it has neither.
+    pub criticality: Option<&'static str>,
+    /// `planned`, `in-service`, `leaving`, `out-of-service` or `retired`.
+    pub state: &'static str,
+    /// `now`, `soon` or `routine`: that of its most urgent action against a vulnerability; null if it has none.
+    pub urgency: Option<&'static str>,
+}
+
+/// A device's risk score and its reasons.
+#[derive(Debug, Default, Hash, Serialize, ToSchema)]
+#[schema(as = Risk)]
+pub struct RiskView {
+    /// Score from 0 to 100.
+    pub score: u8,
+    /// `none` (0), `low`, `medium` (from 20), `high` (from 40) or `critical` (from 70).
+    pub level: &'static str,
+    /// One reason for each contributing factor. Their points add up to the score.
+    pub reasons: Vec<RiskReason>,
+    /// The day by which the operating system lost support, if it has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub end_of_life: Option<String>,
+    /// The earlier day on which its operating system or its model loses or lost support, if one is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub support_ends: Option<String>,
+    /// How far the device was checked for vulnerabilities: `checked`, `partly_checked` or
+    /// `not_checked`. A low score clears only a checked device.
+    pub assessment: &'static str,
+    /// Why it was not fully checked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub assessment_reason: Option<&'static str>,
+    /// Versions on which the device and a label or the CMMS disagree.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub conflicts: Vec<String>,
+}
+
+/// One factor's part in a risk score.
+#[derive(Debug, Hash, Serialize, ToSchema)]
+pub struct RiskReason {
+    /// `exposures`, `findings`, `end_of_life`, `services`, `internet`, `criticality` or `mitigations`.
+    pub factor: &'static str,
+    /// Points added; negative for mitigations.
+    pub points: i16,
+    /// The three most severe causes, and the number of others.
+    pub detail: String,
+    /// `detail` with the display names of its rules or class, if it names any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub display_detail: Option<String>,
+    /// For `criticality`: the factor by which it raises the highest possible score.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "1.8")]
+    pub multiplier: Option<String>,
+}
+
+/// The sharing of a device's address.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct AddressSharing {
+    /// Use of the address: `single`, `relay`, `pool` or `service`.
+    #[serde(rename = "use")]
+    pub kind: &'static str,
+    /// Present and true while that use is only suspected.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub use_suspected: bool,
+    /// IDs of the relays, or a service's machines, through which the device is reached.
+    pub via: Vec<String>,
+}
+
+impl Default for AddressSharing {
+    fn default() -> Self {
+        Self { kind: Use::Single.as_str(), use_suspected: false, via: Vec::new() }
+    }
+}

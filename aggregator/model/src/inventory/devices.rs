@@ -1,0 +1,254 @@
+//! Requests and answers: devices.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use crate::ToSchema;
+use crate::inventory::device_row::{AddressSharing, InEffect, RiskView};
+use crate::inventory::devices::annotations::SurroundingsView;
+use crate::inventory::units::ServiceState;
+
+pub mod annotations;
+pub mod assembly;
+pub mod change;
+pub mod classification;
+pub mod facets;
+pub mod fields;
+pub mod history;
+pub mod label_rules;
+pub mod list;
+pub mod lists;
+pub mod lookup;
+pub mod reconciliation;
+pub mod removal;
+
+/// A device. Unknown values are null or empty.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Device)]
+pub struct DeviceView {
+    /// Device ID. It starts with `asset_` if `seen` is false.
+    pub id: String,
+    /// False for listed equipment that no sensor has seen. Its times, first site and first sensor are null.
+    pub seen: bool,
+    /// The list with its latest entry, if `seen` is false.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub list: Option<String>,
+    /// Device class.
+    pub class: Option<String>,
+    /// Vendor.
+    pub vendor: Option<String>,
+    /// Model name.
+    pub model: Option<String>,
+    /// Serial number.
+    pub serial: Option<String>,
+    /// Category: `medical`, `it`, `network`, `building` or `personal`.
+    pub category: Option<String>,
+    /// Operating system.
+    pub os: Option<String>,
+    /// Firmware version.
+    pub firmware: Option<String>,
+    /// Confidence, from 0 to 1,000, of each known `class`, `vendor`, `model`, `os`, `firmware` and `serial`.
+    pub confidence: BTreeMap<&'static str, u16>,
+    /// Display name.
+    pub name: Option<String>,
+    /// The most readable identifier: the assigned name, a host name, an AE title, the asset tag, the serial number,
+    /// an HL7 unit's name or an address.
+    pub display_name: String,
+    /// Responsible person or department.
+    pub owner: Option<String>,
+    /// Physical location.
+    pub location: Option<String>,
+    /// Clinical care area.
+    pub care_area: Option<String>,
+    /// Assigned criticality: `low`, `medium`, `high` or `critical`.
+    pub criticality: Option<String>,
+    /// Whether the device is labelled as life-support equipment.
+    pub life_support: Option<bool>,
+    /// Hospital asset tag.
+    pub asset_tag: Option<String>,
+    /// Lifecycle stage: `discovered`, `proposed`, `approved` or `retired`.
+    pub lifecycle: String,
+    /// Basis of the device's identity: `mac`, `local-mac` (within a site), `address` (an IP
+    /// address within a site), `equipment` (reported by another device) or `listed`.
+    pub identity: &'static str,
+    /// Sites where the device was seen, in discovery order.
+    pub sites: Vec<String>,
+    /// MAC addresses.
+    pub macs: Vec<String>,
+    /// Observed IP addresses.
+    pub ips: Vec<String>,
+    /// Observed VLAN IDs, or else that of its switch port or network.
+    pub vlans: Vec<u16>,
+    /// Hostnames.
+    pub hostnames: Vec<String>,
+    /// DICOM application entity (AE) titles.
+    pub ae_titles: Vec<String>,
+    /// HL7 equipment identifier. Present only if `identity` is `equipment`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unit_id: Option<String>,
+    /// Whether the device forwards the packets of other hosts.
+    pub router: bool,
+    /// Whether this is a host outside the tenant's networks, which counts in no total.
+    pub external: bool,
+    /// Time of the earliest event at any site.
+    #[schema(required)]
+    pub first_seen: Option<String>,
+    /// The site of the earliest event.
+    #[schema(required)]
+    pub first_site: Option<String>,
+    /// The sensor of the earliest event.
+    #[schema(required)]
+    pub first_sensor: Option<String>,
+    /// Time of the latest event.
+    #[schema(required)]
+    pub last_seen: Option<String>,
+    /// Time the device was added to the inventory.
+    #[schema(required)]
+    pub known_at: Option<String>,
+    /// Whether timestamps may be wrong because a sensor's clock was ahead.
+    pub time_suspect: bool,
+    /// Number of events, deduplicated across sensors.
+    pub events: u64,
+    /// Number of duplicate events already reported by another sensor at the same site.
+    pub merged: u64,
+    /// Total packets in the device's flows.
+    pub packets: u64,
+    /// Total bytes in the device's flows.
+    pub bytes: u64,
+    /// Revision, incremented by manual changes.
+    pub revision: u64,
+}
+
+/// A device with its addresses, site presence and services.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct DeviceDetail {
+    #[serde(flatten)]
+    pub device: DeviceView,
+    /// IP addresses with first-seen and last-seen times.
+    pub addresses: Vec<AddressView>,
+    /// Presence at each site.
+    pub presence: Vec<PresenceView>,
+    /// Network services used or provided.
+    pub services: Vec<ServiceView>,
+    /// IDs of the devices merged into this one, such as other network interfaces.
+    pub parts: Vec<String>,
+    /// Prefix of the configured network that the device is in.
+    pub network: Option<String>,
+    /// Name of that network.
+    pub network_name: Option<String>,
+    /// Zone of that network.
+    pub zone: Option<String>,
+    /// Number of services dropped to make room for more recent ones.
+    pub services_dropped: u32,
+    /// Number of sites dropped to make room for more recent ones; 0 for a site-scoped caller.
+    pub sites_dropped: u32,
+    /// Claims that contradict the record and have not lasted. A claim for `mac` is another system that used the address.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub conflicts: Vec<EvidenceView>,
+    /// For a device without firmware: the versions of its model's listed units that have no device, in words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub firmware_note: Option<String>,
+    /// The values that lists and pages show.
+    pub in_effect: InEffect,
+    /// Risk score and its reasons.
+    pub risk: RiskView,
+    #[serde(flatten)]
+    pub surroundings: SurroundingsView,
+    #[serde(flatten)]
+    pub service: ServiceState,
+    #[serde(flatten)]
+    pub sharing: AddressSharing,
+}
+
+/// An IP address of a device.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Address)]
+pub struct AddressView {
+    /// IP address.
+    pub ip: String,
+    /// Time first seen.
+    pub first_seen: String,
+    /// Time last seen.
+    pub last_seen: String,
+    /// Whether the device claimed the address through ARP or NDP.
+    pub on_link: bool,
+}
+
+/// A device's presence at one site.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Presence)]
+pub struct PresenceView {
+    /// Site ID.
+    pub site: String,
+    /// Time first seen at this site.
+    pub first_seen: String,
+    /// Time last seen at this site.
+    pub last_seen: String,
+    /// IDs of the sensors that observed the device.
+    pub sensors: Vec<String>,
+    /// Number of events at this site, deduplicated across sensors.
+    pub events: u64,
+    /// Number of duplicate events already reported by another sensor at the same site.
+    pub merged: u64,
+    /// Presence intervals in chronological order.
+    pub visits: Vec<VisitView>,
+    /// ID of the earliest event at this site.
+    pub evidence: String,
+}
+
+/// A presence interval, with inclusive bounds.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Visit)]
+pub struct VisitView {
+    /// Time first seen.
+    pub from: String,
+    /// Time last seen.
+    pub to: String,
+    /// Whether this interval combines several older visits with gaps between them.
+    pub broken: bool,
+}
+
+/// A network service that a device used or provided.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ServiceSeen)]
+pub struct ServiceView {
+    /// Transport: `tcp`, `udp`, `icmp`, `link` or `ip-<number>`.
+    pub transport: String,
+    /// Server port.
+    pub port: Option<u16>,
+    /// Application protocol, if recognised from the payload.
+    pub protocol: Option<String>,
+    /// Whether the peer is outside the tenant's networks.
+    pub outside: bool,
+    /// Whether the device is the server.
+    pub serves: bool,
+    /// Time first seen.
+    pub first_seen: String,
+    /// Time last seen.
+    pub last_seen: String,
+}
+
+/// Evidence for one value of a device field.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Evidence)]
+pub struct EvidenceView {
+    /// Device field, such as `class`, `vendor`, `model` or `hostname`.
+    pub field: &'static str,
+    /// Field value.
+    pub value: String,
+    /// Source attribute, such as `dicom.calling_ae`.
+    pub source: &'static str,
+    /// Weight, from 0 to 1,000.
+    pub weight: u16,
+    /// Time of the earliest supporting event.
+    pub first_seen: String,
+    /// Time of the latest supporting event.
+    pub last_seen: String,
+    /// Number of supporting events.
+    pub sightings: u32,
+    /// Sensor of the earliest event; null for manual and imported values.
+    pub sensor: Option<String>,
+    /// The site of the earliest event.
+    pub site: String,
+}

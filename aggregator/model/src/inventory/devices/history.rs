@@ -1,0 +1,30 @@
+//! Requests and answers: devices / history.
+
+use serde::Serialize;
+use wardmesh_common::time::Timestamp;
+
+use crate::ToSchema;
+use crate::members::moment;
+
+/// An entry in a device's history.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = DeviceChanged)]
+pub struct ChangeView {
+    /// Time of the change.
+    #[serde(serialize_with = "moment")]
+    #[schema(value_type = String)]
+    pub at: Timestamp,
+    /// Change type: an evidence field such as `class`; `site`, `ip`, `service` or `finding`; or a
+    /// user action (`label`, `merge`, `split`).
+    pub what: String,
+    /// New value.
+    pub value: String,
+    /// Source attribute or finding ID.
+    pub source: Option<String>,
+    /// Site of the observation.
+    pub site: Option<String>,
+    /// User who made the change.
+    pub by: Option<String>,
+    /// Reason given by the user.
+    pub reason: Option<String>,
+}

@@ -1,0 +1,14 @@
+//! Requests and answers: devices / lookup.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+
+use crate::ToSchema;
+
+/// The valid values of the `class` filter.
+#[derive(Serialize, ToSchema)]
+pub struct DeviceClasses {
+    /// The classes that a pack defines or a device has, and `unknown`.
+    pub classes: BTreeSet<String>,
+}

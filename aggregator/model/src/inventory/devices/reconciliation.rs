@@ -1,0 +1,48 @@
+//! Requests and answers: devices / reconciliation.
+
+use serde::Serialize;
+
+use crate::ToSchema;
+
+/// A discrepancy between observed devices and the CMMS inventory.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+#[schema(as = Reconciled)]
+pub struct ReconciledView {
+    /// `unlisted` (on the network but not in the CMMS), `unseen` (in the CMMS but never observed)
+    /// or `differing` (values conflict).
+    pub kind: &'static str,
+    /// Device ID.
+    pub device: Option<String>,
+    /// Hospital asset tag.
+    pub asset_tag: Option<String>,
+    /// Serial number.
+    pub serial: Option<String>,
+    /// Manufacturer.
+    pub vendor: Option<String>,
+    /// Model name.
+    pub model: Option<String>,
+    /// Fields whose CMMS and observed values differ.
+    pub differences: Vec<DifferenceView>,
+    /// The list that holds the entry.
+    pub list: Option<String>,
+    /// Site of the entry, or the latest site of an unlisted device.
+    pub site: Option<String>,
+    /// Display name.
+    pub name: Option<String>,
+    /// Firmware version.
+    pub firmware: Option<String>,
+    /// Physical location.
+    pub location: Option<String>,
+}
+
+/// A field whose CMMS and observed values differ.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+#[schema(as = Difference)]
+pub struct DifferenceView {
+    /// Field name: `vendor`, `model`, `serial` or `firmware`.
+    pub field: &'static str,
+    /// CMMS value.
+    pub listed: String,
+    /// Observed value.
+    pub seen: String,
+}

@@ -1,0 +1,21 @@
+//! Requests and answers: summary.
+
+use serde::Serialize;
+
+use crate::ToSchema;
+
+/// A device's ID, name and addresses.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = DeviceSummary)]
+pub struct NamedDevice {
+    /// Device ID.
+    pub id: String,
+    /// The assigned name, or else a host name, AE title, asset tag, serial number or address.
+    pub name: String,
+    /// Most recent IP address, preferring IPv4.
+    pub ip: Option<String>,
+    /// MAC address.
+    pub mac: Option<String>,
+    /// Device class.
+    pub class: Option<String>,
+}

@@ -1,0 +1,123 @@
+//! Requests and answers: utilisation.
+
+use serde::Serialize;
+
+use crate::ToSchema;
+
+/// A device's use.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Utilisation {
+    /// The device.
+    pub device: NamedUnit,
+    /// Whether a sensor saw it in the last 15 minutes.
+    pub online: bool,
+    /// Time when a sensor last saw it.
+    pub last_seen: String,
+    /// `in-use`, `idle` or `unknown`.
+    pub state: &'static str,
+    /// The grounds for `state`.
+    pub reason: String,
+    /// What shows its use: `examinations`, `infusions` or `measurements`. Null if its class is not measured.
+    pub signal: Option<&'static str>,
+    /// Start of the history.
+    pub since: String,
+    /// Time zone of `week`, `days` and `quietest`.
+    pub tz: String,
+    #[serde(flatten)]
+    pub totals: UseTotals,
+    /// The days from Monday to Sunday.
+    pub week: Vec<WeekdayUse>,
+    /// The dates with observed minutes.
+    pub days: Vec<DayOfUse>,
+    /// Its quietest spans of two hours.
+    pub quietest: Vec<QuietWindow>,
+    /// A warning to show with the answer.
+    pub caution: &'static str,
+}
+
+#[derive(Debug, Default, Serialize, ToSchema)]
+pub struct UseTotals {
+    /// Minutes for which its use is known.
+    pub observed_minutes: u64,
+    /// Minutes in use.
+    pub minutes_in_use: u64,
+    /// Examinations, or an analyser's orders.
+    pub examinations: u64,
+}
+
+/// A day of the week.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct WeekdayUse {
+    /// Such as `Mon`.
+    pub day: &'static str,
+    /// The mean minutes in use for each of its 24 hours, rounded up; null if the hour was never observed.
+    pub minutes: Vec<Option<u16>>,
+}
+
+/// One date's totals.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct DayOfUse {
+    /// Local date.
+    pub date: String,
+    #[serde(flatten)]
+    pub totals: UseTotals,
+}
+
+/// The units of one model or class, or of one class at one site.
+#[derive(Clone, Debug, Default, Serialize, ToSchema)]
+pub struct FleetUse {
+    /// Site ID, with `by=site`.
+    pub site: Option<String>,
+    /// Device class.
+    pub class: String,
+    /// Vendor, with `by=model` and if it is known.
+    pub vendor: Option<String>,
+    /// Model, with `by=model` and if it is known.
+    pub model: Option<String>,
+    /// Units that were seen in the span.
+    pub units: u32,
+    /// Units that were in use at least once.
+    pub used: u32,
+    /// Units that were never in use, and were observed idle for at least half of the span.
+    pub never_used: u32,
+    /// Units that were observed too little to tell. They may have been in use at the peak.
+    pub unknown: u32,
+    /// The most units that were in use within one hour; null if no use was seen.
+    pub peak: Option<u32>,
+    /// Start of the latest such hour.
+    pub peak_at: Option<String>,
+    /// Minutes in use, as a percentage of the observed minutes; null below four observed hours for each used unit.
+    pub percent_in_use: Option<u64>,
+    /// Observed minutes, as a percentage of all units' minutes.
+    pub percent_observed: u64,
+    /// Examinations, or analysers' orders.
+    pub examinations: u64,
+    /// The first 1,000 units that were never used.
+    pub never_used_units: Vec<NamedUnit>,
+    /// A warning to show with the answer.
+    pub caution: &'static str,
+}
+
+/// A device by ID and name.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct NamedUnit {
+    /// Device ID.
+    pub id: String,
+    /// Its most recognisable name.
+    pub display_name: String,
+}
+
+/// A recurring span with little use.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct QuietWindow {
+    /// Day of the week on which it starts.
+    pub day: &'static str,
+    /// Local start time.
+    pub from: String,
+    /// Local end time.
+    pub to: String,
+    /// Devices that are usually in use in its busiest hour.
+    pub usually_in_use: f64,
+    /// Devices whose use in that hour is unknown.
+    pub unknown: u32,
+}

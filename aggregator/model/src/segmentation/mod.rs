@@ -1,0 +1,6 @@
+//! Policies, virtual patches and their rules.
+
+pub mod approvals;
+pub mod consent;
+pub mod groups;
+pub mod policies;

@@ -1,0 +1,60 @@
+//! Requests and answers: policies / blocked.
+
+use serde::{Deserialize, Serialize};
+
+use crate::ToSchema;
+
+/// The blocked calls of one service between the devices and one network.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct BlockedCalls {
+    /// Identifies them at their site.
+    pub id: String,
+    /// Site ID.
+    pub site: String,
+    /// `interruption` or `violation`, after the finding that they raise, or `stopped` for a stranger's or a covered computer's.
+    pub verdict: &'static str,
+    /// The reason to take an interruption for care, or that the calls are a computer's.
+    pub reason: Option<&'static str>,
+    /// `outbound` if a device called, else `inbound`.
+    pub direction: String,
+    /// Such as `tcp 4601`.
+    pub service: String,
+    /// The peers' subnet.
+    pub network: String,
+    /// Its name, or else its prefix.
+    pub network_name: String,
+    /// The peers' addresses.
+    pub peers: Vec<String>,
+    /// Their names, in the same order.
+    pub peer_names: Vec<String>,
+    /// Number of the policy's devices.
+    pub devices: usize,
+    /// Time of the last packet.
+    pub last_seen: String,
+    /// The entry that blocks them.
+    pub entry: String,
+}
+
+/// The blocked calls to allow.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AllowCalls {
+    /// Site ID.
+    pub site: String,
+    /// Their ID in the list of blocked calls.
+    pub call: String,
+    /// Reason for the audit log.
+    #[serde(default)]
+    pub reason: String,
+}
+
+/// One entry of a policy.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct RuleUse {
+    /// Its position, from 1.
+    pub number: u32,
+    /// Such as `allow outbound role:pacs tcp 104`.
+    pub entry: String,
+    /// Time of the last recorded packet that it decides on; null if there is none.
+    pub last_used: Option<String>,
+}

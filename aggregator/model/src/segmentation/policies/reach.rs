@@ -1,0 +1,68 @@
+//! Requests and answers: policies / reach.
+
+use serde::Serialize;
+
+use crate::ToSchema;
+
+/// The verdict of the rules for every address and service.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ReachTable {
+    /// They divide all services, for each direction and IP family.
+    pub columns: Vec<ReachColumn>,
+    /// They divide all addresses.
+    pub rows: Vec<ReachRow>,
+}
+
+/// Services that have the same verdict for every address.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ReachColumn {
+    /// `outbound` if the device opens the connection, else `inbound`.
+    pub direction: String,
+    /// `ipv4` or `ipv6`.
+    pub family: String,
+    /// `ransomware-paths`, `administration`, `web`, `dhcp` or `other`.
+    pub kind: &'static str,
+    /// Such as `tcp 22-23`, `icmp` or `other protocols`.
+    pub services: Vec<String>,
+}
+
+/// Addresses at the other end.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ReachRow {
+    /// `peer`, `network`, `multicast`, `other-internal` or `internet`.
+    pub kind: &'static str,
+    /// Display name.
+    pub name: String,
+    /// Its addresses.
+    pub prefixes: Vec<String>,
+    /// One for each column; null if the row has no address of that family.
+    pub cells: Vec<Option<ReachCell>>,
+}
+
+/// The verdict for one row and column.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ReachCell {
+    /// `open`, `closed`, or `hosts` if it is open only for some.
+    pub state: &'static str,
+    /// The addresses and prefixes for which it is open, if the state is `hosts`.
+    pub hosts: Vec<String>,
+}
+
+/// Hosts with the same access to the devices.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ReachGroup {
+    /// `inbound` if they may reach the devices, `outbound` if the devices may reach them, or `cut-off`.
+    pub side: String,
+    /// A host's name, or the number of hosts of each kind.
+    pub title: String,
+    /// The services.
+    pub detail: String,
+    /// The networks of its hosts, in words; empty if it has no host.
+    pub place: String,
+    /// Whether the devices were seen to exchange this traffic.
+    pub learned: bool,
+    /// Whether whole networks may use a path of ransomware to the devices. Such groups come first.
+    pub wide_open: bool,
+    /// The names of all its members.
+    pub members: Vec<String>,
+}

@@ -1,0 +1,76 @@
+//! Requests and answers: faults.
+
+use serde::Serialize;
+
+use crate::ToSchema;
+
+/// The faults that the node serving the request knows of.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Faults {
+    /// The failed checks, and then the warnings.
+    pub faults: Vec<Fault>,
+    /// The node's wall clock; null if it cannot be compared with the calendar.
+    pub wall_clock: Option<String>,
+    /// The time by which the cluster dates records and expires credentials.
+    pub calendar: String,
+    /// The calendar without the steps and outages of the last day of running time.
+    pub steady_time: String,
+    /// The time that orders commands. It never goes back.
+    pub log_time: String,
+}
+
+/// A check that does not pass.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[schema(as = HealthFault)]
+pub struct Fault {
+    /// The check: `capture`, `mirror`, `truncated`, `drops`, `spool`, `lists`, `learning`, `feeds`, `sinks`, `backup`, `clock`, `disk`,
+    /// `certificate`, `address`, `logout` or `sign-in`.
+    pub check: &'static str,
+    /// Whether the check fails. Otherwise this is a warning.
+    pub failed: bool,
+    /// The affected site; null for the whole server.
+    pub site: Option<String>,
+    /// The name of the affected sensor or sink, if any.
+    pub subject: Option<String>,
+    /// The cause.
+    pub message: String,
+    /// The remedy.
+    pub remedy: String,
+}
+
+impl Fault {
+    /// A failed check.
+    pub fn failure(
+        check: &'static str,
+        message: impl Into<String>,
+        remedy: impl Into<String>,
+    ) -> Self {
+        Self {
+            check,
+            failed: true,
+            site: None,
+            subject: None,
+            message: message.into(),
+            remedy: remedy.into(),
+        }
+    }
+
+    /// A warning.
+    pub fn warning(
+        check: &'static str,
+        message: impl Into<String>,
+        remedy: impl Into<String>,
+    ) -> Self {
+        Self { failed: false, ..Self::failure(check, message, remedy) }
+    }
+
+    /// The same fault at one site.
+    #[must_use]
+    pub fn at(self, site: &str) -> Self {
+        Self { site: Some(site.to_owned()), ..self }
+    }
+
+    pub fn about(self, subject: &str) -> Self {
+        Self { subject: Some(subject.to_owned()), ..self }
+    }
+}

@@ -1,0 +1,129 @@
+//! Requests and answers: sinks.
+
+use serde::{Deserialize, Serialize};
+
+use crate::ToSchema;
+use crate::choices::{Severities, SinkFormats, SinkTypes, Topics};
+
+/// A destination for notifications.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewSink {
+    /// Unique name.
+    #[schema(example = "siem")]
+    pub name: String,
+    /// Protocol.
+    #[serde(rename = "type")]
+    #[schema(value_type = SinkTypes, inline)]
+    pub kind: String,
+    /// Destination, without credentials. Either this or `url_file` is required.
+    pub url: Option<String>,
+    /// File in the nodes' secrets directory that holds the destination.
+    pub url_file: Option<String>,
+    /// Encoding. The default is `cef` for syslog, `text` for email and `json` otherwise.
+    #[schema(value_type = Option<SinkFormats>, inline)]
+    pub format: Option<String>,
+    /// Topics. The default is `findings` and `exposures`.
+    #[serde(default)]
+    #[schema(value_type = Vec<Topics>, inline)]
+    pub topics: Vec<String>,
+    /// Omit less severe findings and exposures.
+    #[schema(value_type = Option<Severities>, inline)]
+    pub min_severity: Option<String>,
+    /// Send only these sites' part of findings and exposures.
+    #[serde(default)]
+    pub sites: Vec<String>,
+    /// File in the nodes' secrets directory that holds the signing key, token or password.
+    pub secret_file: Option<String>,
+    /// PEM certificates to trust in addition to the system's.
+    pub ca: Option<String>,
+    /// SMTP user.
+    pub username: Option<String>,
+    /// Mail sender.
+    pub from: Option<String>,
+    /// Mail recipients.
+    #[serde(default)]
+    pub to: Vec<String>,
+    /// Start at the oldest retained change.
+    #[serde(default)]
+    pub backfill: bool,
+    /// Replace a sink of the same name and keep its backlog.
+    #[serde(default)]
+    pub replace: bool,
+    /// Send a test message first, and store nothing if that fails.
+    #[serde(default)]
+    pub test: bool,
+    /// Under `serve`, the new content of `secret_file`. It implies `test`, and goes into no log.
+    pub secret: Option<String>,
+}
+
+/// A destination and the state of its delivery.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Sink)]
+pub struct SinkView {
+    /// Unique name.
+    pub name: String,
+    /// Protocol.
+    #[serde(rename = "type")]
+    pub kind: &'static str,
+    /// Destination with possibly secret parts replaced by `...`, or `file:NAME`.
+    pub url: String,
+    /// Encoding.
+    pub format: &'static str,
+    /// Topics.
+    pub topics: Vec<&'static str>,
+    /// Lowest severity that is sent.
+    pub min_severity: &'static str,
+    /// Sites; empty for all.
+    pub sites: Vec<String>,
+    /// Name of the secret file.
+    pub secret_file: Option<String>,
+    /// Mail recipients.
+    pub to: Vec<String>,
+    /// `new` before the first delivery, then `ok`, `degraded` if a recipient or a message is refused or the backlog is too long, or `failing`.
+    pub status: &'static str,
+    /// Changes not yet handled, including those that the filters will skip.
+    pub backlog: u64,
+    /// Number of delivered messages.
+    pub delivered: u64,
+    /// Time of the latest delivery, which may be a heartbeat.
+    pub delivered_at: Option<String>,
+    /// Changes that left the feed before they were handled, or that the receiver rejected.
+    pub missed: u64,
+    /// Start of the current outage.
+    pub failing_since: Option<String>,
+    /// Why the sink is `failing` or `degraded`.
+    pub error: Option<String>,
+}
+
+/// A delivered test message.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct SinkTest {
+    /// Name of the sink.
+    pub name: String,
+    /// Key of the message.
+    pub key: String,
+    /// Node that sent it.
+    pub node: String,
+    /// The remaining check, if the receiver accepts a message before it posts it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub note: Option<&'static str>,
+}
+
+/// Changes to what a sink sends, and to whom. An omitted member keeps its value.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SinkChange {
+    /// Topics.
+    #[schema(value_type = Option<Vec<Topics>>, inline)]
+    pub topics: Option<Vec<String>>,
+    /// Omit less severe findings and exposures.
+    #[schema(value_type = Option<Severities>, inline)]
+    pub min_severity: Option<String>,
+    /// Sites; empty for all.
+    pub sites: Option<Vec<String>>,
+    /// Mail recipients.
+    pub to: Option<Vec<String>>,
+    /// Leave the sink as it is, and save the result as the sink of this name, replacing one that exists.
+    pub save_as: Option<String>,
+}

@@ -1,0 +1,25 @@
+//! The layout that every import of a table reports.
+
+use serde::Serialize;
+
+use crate::ToSchema;
+
+/// A record of how a table was read.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct TableLayout {
+    /// The columns that were used.
+    pub columns: Vec<TableColumn>,
+    /// Headings of the columns that were not used.
+    pub ignored_columns: Vec<String>,
+    /// Skipped lines and assumptions about the file.
+    pub remarks: Vec<String>,
+}
+
+/// A column and the field that it fills.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct TableColumn {
+    /// Field name.
+    pub field: String,
+    /// Heading in the file.
+    pub heading: String,
+}

@@ -1,0 +1,66 @@
+//! Requests and answers: feeds.
+
+use serde::{Deserialize, Serialize};
+
+use crate::ToSchema;
+
+/// The state of all vulnerability feeds.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Feeds {
+    /// CSAF, KEV, EPSS, NVD, OSV and recalls.
+    pub feeds: Vec<FeedStatus>,
+    /// One sentence for each partial or stale feed, and for each missing one but OSV and recalls.
+    pub warnings: Vec<String>,
+}
+
+/// The state of one vulnerability feed.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct FeedStatus {
+    /// `csaf`, `kev`, `epss`, `nvd`, `osv` or `recalls`.
+    pub feed: &'static str,
+    /// `missing`, `partial`, `stale` or `current`.
+    pub state: &'static str,
+    /// False until `cluster upgrade` lets the cluster store this feed.
+    pub available: bool,
+    /// Outstanding documents, files or recalls of a partial feed, if their number is known.
+    pub left: Option<u32>,
+    /// Version of the KEV catalogue or EPSS scores.
+    pub version: Option<String>,
+    /// Number of advisories, CVEs, records or recalls.
+    pub entries: usize,
+    /// Date of the data, or else of its latest import or check.
+    pub as_of: Option<String>,
+    /// Time of the latest complete `advisories update`.
+    pub checked_at: Option<String>,
+    /// The recorded cursor, if `cursors=true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cursor: Option<String>,
+}
+
+/// The result of checking a feed for changes.
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct FeedCheck {
+    /// Up to 1 MiB of text that tells the client's next check which files it has fetched. An import
+    /// omits it, and leaves the cursor and the time of the latest update as they are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cursor: Option<String>,
+    /// Whether every file of the feed is now imported.
+    pub complete: bool,
+    /// Outstanding documents, files or recalls, if their number is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub left: Option<u32>,
+}
+
+/// A file of NVD or OSV whose wanted records are all imported.
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct FeedPart {
+    /// The highest generation in the watch list that filtered the file.
+    pub generation: u32,
+    /// The time up to which the file has the publisher's changes (RFC 3339).
+    pub as_of: String,
+    /// The CVEs that were left out.
+    #[serde(default, skip_serializing)]
+    pub filtered_out: Vec<String>,
+}

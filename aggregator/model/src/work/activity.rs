@@ -1,0 +1,33 @@
+//! Requests and answers: activity.
+
+use serde::Serialize;
+
+use crate::ToSchema;
+
+/// One change.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Activity)]
+pub struct ActivityView {
+    /// Time.
+    pub at: String,
+    /// The author's name in the audit log.
+    pub by: String,
+    /// The author's own name, if the author is a person.
+    pub person: Option<String>,
+    /// What was done, such as `Resolved`.
+    pub action: String,
+    /// The title or name of what was changed.
+    pub title: String,
+    /// `finding`, `device` or `work`; null for anything else.
+    pub kind: Option<&'static str>,
+    /// The ID of that finding, device or work item.
+    pub subject: Option<String>,
+    /// Further values of the change.
+    pub detail: Option<String>,
+    /// The author's note or reason.
+    pub note: Option<String>,
+    /// The sites of the subject; empty for all.
+    pub sites: Vec<String>,
+    /// The ID for `/changes`, while the change can be undone.
+    pub change: Option<u64>,
+}

@@ -1,0 +1,23 @@
+//! Requests and answers: changes.
+
+use serde::Serialize;
+
+use crate::ToSchema;
+
+/// A change of labels or findings.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = RecentChange)]
+pub struct ChangeView {
+    /// The applied index that the change's response had in its header.
+    pub id: u64,
+    /// What it changed.
+    pub summary: String,
+    /// Author.
+    pub by: String,
+    /// Time.
+    pub at: String,
+    /// Whether it was undone.
+    pub undone: bool,
+    /// Values that the undo kept, because they had been changed again.
+    pub kept: u32,
+}

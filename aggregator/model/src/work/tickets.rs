@@ -1,0 +1,38 @@
+//! Requests and answers: tickets.
+
+use serde::Serialize;
+
+use crate::ToSchema;
+
+/// A ticket in another system.
+#[derive(Debug, Default, Serialize, ToSchema)]
+#[schema(as = Ticket)]
+pub struct TicketView {
+    /// Name of its connector.
+    pub connector: String,
+    /// `waiting`, `unconfirmed` after an unanswered request, `rejected`, `open`, `closed` or `missing`.
+    pub state: &'static str,
+    /// The state in words, such as `closed there, not yet seen fixed`.
+    pub summary: String,
+    /// Its number.
+    pub number: Option<String>,
+    /// Its page.
+    pub url: Option<String>,
+    /// The name of its status there.
+    pub status: Option<String>,
+    /// The reason why the state may be outdated.
+    pub error: Option<String>,
+    /// Whether a person can ask for another in its place.
+    pub replaceable: bool,
+    /// Time at which it was last read.
+    pub checked_at: Option<String>,
+}
+
+/// The tickets of a work item or a finding.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Tickets {
+    /// At most one for each connector.
+    pub tickets: Vec<TicketView>,
+    /// The connectors at which the caller can still make one.
+    pub connectors: Vec<String>,
+}
