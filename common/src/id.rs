@@ -238,6 +238,8 @@ minted!(
     "a finding id such as fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX"
 );
 
+crate::serialize_as_str!(SiteId, TenantId);
+crate::serialize_as_display!(DeviceId, FindingId, SensorId);
 #[cfg(test)]
 mod tests {
     use super::*;

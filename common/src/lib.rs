@@ -32,6 +32,7 @@
 //! assert_eq!(open(&bytes, count).unwrap().event(0), Some(event));
 //! ```
 
+pub mod as_text;
 pub mod atomic_file;
 pub mod calls;
 pub mod clock;

@@ -199,6 +199,8 @@ pub enum Transport {
     Other(u8),
 }
 
+crate::serialize_as_display!(Transport);
+
 impl fmt::Display for Transport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -11,6 +11,7 @@ type Layers = &'static [(&'static str, &'static [&'static str])];
 const ALL: &[&str] = &["*"];
 
 const COMMON: Layers = &[
+    ("as_text", &[]),
     ("time", &[]),
     ("net", &[]),
     ("atomic_file", &[]),
@@ -183,21 +184,25 @@ const PACKAGES: &[(&str, &str)] = &[
     ("aggregator/segmentation/", "common detection domain files inventory store vulnerabilities"),
     ("aggregator/connectors/", "common detection domain files inventory store vulnerabilities"),
     (
+        "aggregator/model/",
+        "common describe detection domain inventory segmentation vulnerabilities",
+    ),
+    (
         "aggregator/query/",
-        "common connectors describe detection domain files inventory segmentation store vulnerabilities",
+        "common connectors detection domain files inventory model segmentation store vulnerabilities",
     ),
     (
         "aggregator/api/",
-        "common connectors console describe detection domain files inventory query segmentation store vulnerabilities",
+        "common connectors console describe detection domain files inventory model query segmentation store vulnerabilities",
     ),
     (
         "aggregator/",
-        "api common connectors detection domain files inventory node query raft segmentation store vulnerabilities",
+        "api common connectors detection domain files inventory model node query raft segmentation store vulnerabilities",
     ),
     ("cli/simulator/", "common"),
     (
         "cli/",
-        "api common connectors console detection domain files inventory node query sensor simulator store vulnerabilities",
+        "api common connectors console detection domain files inventory model node query sensor simulator store vulnerabilities",
     ),
 ];
 
@@ -211,6 +216,7 @@ const BY_SUBJECT: &[(&str, &str)] = &[
         "aggregator/query/src/",
         "backend budget consistency derived error format fuzzing lib lists long_reads parameters propose requester table testkit upkeep view",
     ),
+    ("aggregator/model/src/", "choices envelope lib lists members tables"),
     ("aggregator/api/src/routes/", "lists mod prelude"),
     ("aggregator/console/src/pages/", "help lists mod parts period search workflow_tests"),
     ("cli/src/commands/", "lists manual mod prelude"),

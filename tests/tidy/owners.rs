@@ -11,7 +11,7 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("raft_log", &["aggregator/raft"]),
     ("sled", &["sensor/src/spool"]),
     ("axum", &[API, "aggregator/console"]),
-    ("utoipa", &[API, "aggregator/query"]),
+    ("utoipa", &[API, "aggregator/model"]),
     ("utoipa_swagger_ui_vendored", &["aggregator/api/build.rs"]),
     ("pcap_parser", &["sensor/src/capture"]),
     ("etherparse", &["sensor/src/decode"]),

@@ -14,6 +14,8 @@ pub enum Scanner {
     Greenbone,
 }
 
+wardmesh_common::serialize_as_str!(Scanner);
+
 impl Scanner {
     pub const ALL: [Self; 3] = [Self::Nessus, Self::Qualys, Self::Greenbone];
 

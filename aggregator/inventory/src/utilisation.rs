@@ -34,6 +34,8 @@ pub enum Signal {
     Measurements,
 }
 
+wardmesh_common::serialize_as_str!(Signal);
+
 const CLASSES: [(&str, Signal); 13] = [
     ("imaging-modality", Signal::Examinations),
     ("lab-analyser", Signal::Examinations),

@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use crate::ToSchema;
 use crate::detection::history::MissingPeriod;
+use crate::members::Time;
 use crate::system::data_gaps::PeriodWithoutData;
 use crate::vulnerabilities::coverage::CoverageView;
 
@@ -32,7 +33,8 @@ pub struct Page {
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Meta {
     /// Time of the command at `applied_index`, by the leader's clock (RFC 3339 UTC, milliseconds).
-    pub as_of: String,
+    #[schema(value_type = String)]
+    pub as_of: Time,
     /// The Raft log index up to which all inputs of the response are current.
     pub applied_index: u64,
     /// True if `max_age` allowed an older result while a newer one is being computed; else absent.
@@ -48,10 +50,12 @@ pub struct Meta {
     pub partial_sites: Vec<String>,
     /// Start of the time range (inclusive), if any.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub since: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub since: Option<Time>,
     /// End of the time range (exclusive), if any.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub until: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub until: Option<Time>,
     /// Oldest log index whose events this node can read. Event lists only.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub history_from: Option<u64>,

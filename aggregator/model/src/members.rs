@@ -1,6 +1,6 @@
 //! Reading and writing single members.
 
-use std::fmt::Display;
+use std::fmt::{Display, Formatter};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use wardmesh_common::time::Timestamp;
@@ -13,17 +13,6 @@ pub(crate) fn given<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     from: D,
 ) -> Result<Change<T>, D::Error> {
     Option::deserialize(from).map(Some)
-}
-
-/// The same where it is written at once, or null.
-pub(crate) fn moment<S: Serializer>(
-    at: &(impl Copy + Into<Option<Timestamp>>),
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    match (*at).into() {
-        Some(at) => serializer.serialize_str(at.rfc3339_millis().as_str()),
-        None => serializer.serialize_none(),
-    }
 }
 
 pub(crate) const fn is_zero(count: &usize) -> bool {
@@ -42,4 +31,20 @@ pub(crate) fn displayed_all<T: Display, S: Serializer>(
         }
     }
     serializer.collect_seq(values.iter().map(Shown))
+}
+
+/// A time in RFC 3339, in UTC and with milliseconds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Time(pub Timestamp);
+
+impl Display for Time {
+    fn fmt(&self, f: &mut Formatter<'_>) -> std::fmt::Result {
+        f.pad(self.0.rfc3339_millis().as_str())
+    }
+}
+
+impl Serialize for Time {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.0.rfc3339_millis().as_str())
+    }
 }

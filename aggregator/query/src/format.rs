@@ -3,14 +3,15 @@
 use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
+use wardmesh_model::members::Time;
 
 /// RFC 3339 UTC with milliseconds.
-pub fn time(at: Timestamp) -> String {
-    at.to_rfc3339_millis()
+pub const fn time(at: Timestamp) -> Time {
+    Time(at)
 }
 
 /// The same for a time that may be missing.
-pub fn time_of(at: Option<Timestamp>) -> Option<String> {
+pub fn time_of(at: Option<Timestamp>) -> Option<Time> {
     at.map(time)
 }
 

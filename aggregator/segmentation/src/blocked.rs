@@ -22,6 +22,8 @@ pub enum Verdict {
     Stopped,
 }
 
+wardmesh_common::serialize_as_str!(Verdict);
+
 impl Verdict {
     pub const fn as_str(self) -> &'static str {
         match self {

@@ -28,6 +28,8 @@ pub enum Level {
     Contain,
 }
 
+wardmesh_common::serialize_as_str!(Level);
+
 impl Level {
     /// The allow-lists, from the widest to the narrowest.
     pub const ALL: [Self; 3] = [Self::Boundary, Self::Peers, Self::Services];

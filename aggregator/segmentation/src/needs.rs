@@ -45,6 +45,8 @@ pub enum Status {
     Open,
 }
 
+wardmesh_common::serialize_as_str!(Status);
+
 impl Status {
     pub const fn as_str(self) -> &'static str {
         match self {

@@ -30,6 +30,8 @@ pub enum Kind {
     Other,
 }
 
+wardmesh_common::serialize_as_str!(Kind);
+
 impl Kind {
     pub const fn as_str(self) -> &'static str {
         match self {

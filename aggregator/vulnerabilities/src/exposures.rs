@@ -93,6 +93,8 @@ pub enum Standing {
     NotAffected,
 }
 
+wardmesh_common::serialize_as_str!(Standing);
+
 impl Standing {
     /// All, the worst first.
     pub const ALL: [Self; 7] = [

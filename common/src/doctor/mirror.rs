@@ -34,6 +34,8 @@ pub enum Kind {
     Drops,
 }
 
+crate::serialize_as_str!(Kind);
+
 impl Kind {
     /// A kind is stored as its index in this list, so new ones go last.
     pub const ALL: [Self; 5] =

@@ -34,6 +34,8 @@ pub enum Lane {
     Bulk,
 }
 
+crate::serialize_as_str!(Lane);
+
 impl Lane {
     /// Both lanes, urgent first.
     pub const ALL: [Self; 2] = [Self::Urgent, Self::Bulk];

@@ -2,7 +2,7 @@
 
 use futures::future::BoxFuture;
 use wardmesh_domain::state::detection::views::Listing;
-use wardmesh_model::envelope::{Meta, Page};
+use wardmesh_model::envelope::Meta;
 use wardmesh_model::lists::{ListKind, ListPage};
 use wardmesh_query::lists::answer::list_field;
 use wardmesh_query::lists::language::Type;

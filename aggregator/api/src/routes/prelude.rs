@@ -4,7 +4,6 @@ pub(crate) use crate::Api;
 pub(crate) use crate::backend::Consistency;
 pub(crate) use crate::http::body::Body;
 pub(crate) use crate::http::consistency::{ReadParameters, applied_at};
-pub(crate) use crate::http::openapi::ToSchema;
 pub(crate) use crate::http::operation::operations;
 pub(crate) use crate::http::page::{FullPageParameters, ListRequest, PageParameters};
 pub(crate) use crate::http::parameters::Asked;

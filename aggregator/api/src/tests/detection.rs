@@ -3,7 +3,6 @@
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
-use wardmesh_domain::state::testkit::Fleet;
 use wardmesh_inventory::testkit::fleet_of_version;
 
 use super::fake::{Answer, Client, Fake, client, fake};

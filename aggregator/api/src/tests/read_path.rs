@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use wardmesh_common::event::{Event, EventKind};
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::Intent;
-use wardmesh_domain::state::testkit::{Dice, Fleet, flow, host, says, tenant};
+use wardmesh_domain::state::testkit::{Dice, flow, host, says, tenant};
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 use wardmesh_domain::state::vulnerabilities::imports::{Part, PartImport};
 use wardmesh_inventory::device_journal::DeviceJournal;

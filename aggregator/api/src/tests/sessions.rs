@@ -8,7 +8,7 @@ use serde_json::json;
 use tower::ServiceExt;
 use wardmesh_domain::state::command::{Action, Command};
 use wardmesh_domain::state::intents::{Decision, Intent};
-use wardmesh_domain::state::testkit::{Fleet, tenant};
+use wardmesh_domain::state::testkit::tenant;
 use wardmesh_inventory::profiling::Profiler;
 use wardmesh_inventory::testkit::{fleet_at, fleet_of_version};
 

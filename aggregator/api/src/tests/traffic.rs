@@ -7,7 +7,7 @@ use axum::http::Request;
 use serde_json::{Value, json};
 use wardmesh_common::event::{Counter, Event, Party};
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::state::testkit::{Fleet, at, flow, host, says};
+use wardmesh_domain::state::testkit::{at, flow, host, says};
 use wardmesh_inventory::testkit::{fleet_at, fleet_of_version};
 use wardmesh_store::rollups::Rollups;
 

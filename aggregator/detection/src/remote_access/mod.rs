@@ -34,6 +34,8 @@ pub enum Verdict {
     Unreviewed,
 }
 
+wardmesh_common::serialize_as_str!(Verdict);
+
 impl Verdict {
     pub const WORDS: [&str; 4] = ["approved", "outside-window", "unapproved", "unreviewed"];
 

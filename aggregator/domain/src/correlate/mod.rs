@@ -64,6 +64,8 @@ pub enum Severity {
     Critical,
 }
 
+wardmesh_common::serialize_as_str!(Severity);
+
 impl Severity {
     /// All of them, the least grave first.
     pub const ALL: [Self; 5] =

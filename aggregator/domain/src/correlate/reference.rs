@@ -15,6 +15,8 @@ pub struct EventRef {
     pub position: u32,
 }
 
+wardmesh_common::serialize_as_display!(EventRef);
+
 impl EventRef {
     /// The first place after this one.
     pub fn successor(self) -> Self {

@@ -24,6 +24,8 @@ pub enum Use {
     Service,
 }
 
+wardmesh_common::serialize_as_str!(Use);
+
 words!(Use { Single => "single", Relay => "relay", Pool => "pool", Service => "service" });
 
 /// The addresses that a statement covers.

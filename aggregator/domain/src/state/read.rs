@@ -120,8 +120,8 @@ impl State {
     }
 
     /// The devices that were seen under an IP address, at any site: those are different devices.
-    #[cfg(test)]
-    pub(crate) fn devices_by_ip(
+    #[cfg(any(test, feature = "testkit"))]
+    pub fn devices_by_ip(
         &self,
         tenant: &TenantId,
         ip: std::net::IpAddr,

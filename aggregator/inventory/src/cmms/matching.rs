@@ -348,7 +348,7 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use crate::testkit::fleet_at;
-    use wardmesh_domain::state::testkit::{Fleet, says};
+    use wardmesh_domain::state::testkit::says;
 
     use super::*;
 

@@ -40,6 +40,8 @@ pub enum Standing {
     Declared,
 }
 
+wardmesh_common::serialize_as_str!(Standing);
+
 impl Standing {
     /// The word in the API.
     pub const fn as_str(self) -> &'static str {

@@ -1,6 +1,7 @@
 //! Requests and answers: audit.
 
 use serde::Serialize;
+use wardmesh_common::id::TenantId;
 
 use crate::ToSchema;
 
@@ -9,7 +10,8 @@ use crate::ToSchema;
 #[schema(as = Deed)]
 pub struct DeedView {
     /// Tenant that owns the entry.
-    pub tenant: String,
+    #[schema(value_type = String)]
+    pub tenant: TenantId,
     /// Sequence number within the tenant, starting at 1.
     pub number: u64,
     /// Commit time, with nanosecond precision.

@@ -1,9 +1,12 @@
 //! Requests and answers: credentials.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::{SiteId, TenantId};
+use wardmesh_domain::state::resources::credentials::Role;
 
 use crate::ToSchema;
 use crate::choices::Roles;
+use crate::members::Time;
 
 /// The authenticated caller.
 #[derive(Debug, Serialize, ToSchema)]
@@ -11,13 +14,16 @@ pub struct WhoAmI {
     /// Name recorded in the audit log; `host` for the node's own host.
     pub name: String,
     /// RBAC roles.
-    pub roles: Vec<&'static str>,
+    #[schema(value_type = Vec<String>)]
+    pub roles: Vec<Role>,
     /// The caller's tenant.
-    pub tenant: String,
+    #[schema(value_type = String)]
+    pub tenant: TenantId,
     /// Site scope; null for all sites.
     pub sites: Option<Vec<String>>,
     /// Token expiry time; null if there is none.
-    pub until: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub until: Option<Time>,
     /// The operations that the roles and scope allow, such as `GET /api/v1/sites`.
     pub operations: Vec<String>,
     /// The person's own name; null for a caller who is no person.
@@ -42,19 +48,25 @@ pub struct CredentialView {
     /// Name of the token holder.
     pub name: String,
     /// RBAC role.
-    pub role: &'static str,
+    #[schema(value_type = String)]
+    pub role: Role,
     /// Tenant that the token can access.
-    pub tenant: String,
+    #[schema(value_type = String)]
+    pub tenant: TenantId,
     /// Site scope; empty for all sites.
-    pub sites: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub sites: Vec<SiteId>,
     /// Expiry time.
-    pub until: String,
+    #[schema(value_type = String)]
+    pub until: Time,
     /// Time of last use, accurate to one hour.
-    pub used_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub used_at: Option<Time>,
     /// User who created the token.
     pub by: String,
     /// Creation time.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
 }
 
 /// Settings of a new API token.

@@ -1,9 +1,11 @@
 //! Requests and answers: people.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_domain::state::resources::credentials::Role;
 
 use crate::ToSchema;
 use crate::choices::Roles;
+use crate::members::Time;
 
 /// A person to invite.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -81,7 +83,8 @@ pub struct InvitationView {
     /// Its path and query.
     pub path: String,
     /// Expiry time.
-    pub until: String,
+    #[schema(value_type = String)]
+    pub until: Time,
     /// One sentence for each further effect.
     pub notes: Vec<String>,
 }
@@ -96,7 +99,8 @@ pub struct PersonToken {
     /// `personal` and `admin` tokens end with the person's access; `service` and `group` tokens outlast it.
     pub kind: &'static str,
     /// Expiry time.
-    pub until: String,
+    #[schema(value_type = String)]
+    pub until: Time,
 }
 
 /// A person with their tokens and open work.
@@ -127,7 +131,8 @@ pub struct PersonView {
     /// E-mail address.
     pub address: Option<String>,
     /// RBAC roles.
-    pub roles: Vec<&'static str>,
+    #[schema(value_type = Vec<String>)]
+    pub roles: Vec<Role>,
     /// Site scope; null for all sites.
     pub sites: Option<Vec<String>>,
     /// Teams.
@@ -143,9 +148,11 @@ pub struct PersonView {
     /// The names of the valid service, admin and group tokens that this person made or took over.
     pub issued_tokens: Vec<String>,
     /// The time at which the issuer's link was used; null before 0.5.0.
-    pub issued_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub issued_at: Option<Time>,
     /// The time of the latest sign-in; null if there was none since 0.5.0.
-    pub last_sign_in: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub last_sign_in: Option<Time>,
     /// Whether the local account has one, or the latest single sign-on proved one; null if that is not known.
     pub second_factor: Option<bool>,
     /// The number of valid tokens, personal ones included.

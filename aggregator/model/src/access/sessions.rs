@@ -1,8 +1,10 @@
 //! Requests and answers: sessions.
 
 use serde::Serialize;
+use wardmesh_domain::state::resources::credentials::Role;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// A sign-in to the console.
 #[derive(Serialize, ToSchema)]
@@ -15,11 +17,14 @@ pub struct ConsoleSession {
     /// Sign-in method: `password`, `oidc` or `token`.
     pub method: &'static str,
     /// RBAC roles.
-    pub roles: Vec<&'static str>,
+    #[schema(value_type = Vec<String>)]
+    pub roles: Vec<Role>,
     /// Site scope; null for all sites.
     pub sites: Option<Vec<String>>,
     /// Sign-in time.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// Expiry time.
-    pub until: String,
+    #[schema(value_type = String)]
+    pub until: Time,
 }

@@ -1,10 +1,12 @@
 //! Requests and answers: drills.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SiteId;
 use wardmesh_detection::drills::Rating;
 
 use crate::ToSchema;
 use crate::choices::Exercises;
+use crate::members::Time;
 
 /// A drill to start.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -56,9 +58,11 @@ pub struct DrillSummary {
     /// The caller who started the drill.
     pub participant: String,
     /// The participant's site scope; empty for all sites.
-    pub sites: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub sites: Vec<SiteId>,
     /// Start time.
-    pub started_at: String,
+    #[schema(value_type = String)]
+    pub started_at: Time,
     /// Number of steps.
     pub steps: usize,
     /// Number of answered steps.

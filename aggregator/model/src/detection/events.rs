@@ -1,5 +1,6 @@
 //! Requests and answers: events.
 
+use crate::members::Time;
 use std::collections::BTreeMap;
 
 use serde::Serialize;
@@ -25,7 +26,8 @@ pub struct EventSchema {
     /// Position within the batch.
     pub position: u32,
     /// Commit time of the batch, by the leader's clock.
-    pub received_at: String,
+    #[schema(value_type = String)]
+    pub received_at: Time,
     /// Log index of the batch.
     pub index: u64,
     /// Community ID of a flow event that describes one TCP or UDP connection.

@@ -5,6 +5,7 @@ use wardmesh_common::id::DeviceId;
 
 use crate::ToSchema;
 use crate::choices::Rules;
+use crate::members::Time;
 
 /// A reason why findings are not raised or not shown.
 #[derive(Debug, Serialize, ToSchema)]
@@ -23,9 +24,11 @@ pub struct ExceptionView {
     /// Site ID; null for every site.
     pub site: Option<String>,
     /// Start time, if it is known.
-    pub from: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub from: Option<Time>,
     /// End time; null if it has none.
-    pub until: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub until: Option<Time>,
     /// `scheduled`, `active` or `ended`.
     pub status: &'static str,
     /// The reason given.
@@ -35,7 +38,8 @@ pub struct ExceptionView {
     /// Times that it applied, at most one for each minute of traffic. Counted from apply version 4.
     pub applied: u64,
     /// Event time at which it last applied.
-    pub last_applied: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub last_applied: Option<Time>,
     /// Number of findings that it hides now. The other kinds than `suppression` hide none.
     pub hidden: usize,
 }

@@ -3,10 +3,13 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::{DeviceId, FindingId, SiteId};
+use wardmesh_domain::state::detection::finding_devices::Role;
+use wardmesh_domain::state::detection::findings::{EventRef, Severity, Status};
 
 use crate::ToSchema;
 use crate::choices::{FindingStatuses, Verdicts};
-use crate::members::{Change, given};
+use crate::members::{Change, Time, given};
 
 /// A finding update as a JSON merge patch (RFC 7396): omitted fields are unchanged and `null`
 /// clears the assignee or note.
@@ -48,7 +51,8 @@ pub struct FindingDevice {
     #[serde(flatten)]
     pub host: FindingHost,
     /// `affected`, or `reached` by the finding's source.
-    pub role: &'static str,
+    #[schema(value_type = String)]
+    pub role: Role,
     /// `acting` for the source of the finding or of one of its parts, `reached` for a target, or else `affected`.
     pub part: &'static str,
     /// Whether a reached device is known to have answered.
@@ -56,9 +60,11 @@ pub struct FindingDevice {
     /// The device's latest observation, such as a protocol and port.
     pub detail: Option<String>,
     /// Time of the device's first occurrence.
-    pub first_seen: String,
+    #[schema(value_type = String)]
+    pub first_seen: Time,
     /// Time of its latest occurrence.
-    pub last_seen: String,
+    #[schema(value_type = String)]
+    pub last_seen: Time,
 }
 
 /// A connection behind a finding.
@@ -71,7 +77,8 @@ pub struct FindingConnection {
     /// The server's address and port.
     pub server: String,
     /// Time of the first packet.
-    pub start: String,
+    #[schema(value_type = String)]
+    pub start: Time,
     /// Link into the site's packet store.
     pub packet_link: Option<String>,
 }
@@ -146,14 +153,17 @@ pub struct FindingHost {
 #[schema(as = Finding)]
 pub struct FindingView {
     /// Finding ID.
-    pub id: String,
+    #[schema(value_type = String)]
+    pub id: FindingId,
     /// Detection rule. New evidence can change the rule, for example from `identity-moved` to
     /// `identity-concurrent`.
     pub rule: String,
     /// Severity: `informational`, `low`, `medium`, `high` or `critical`.
-    pub severity: &'static str,
+    #[schema(value_type = String)]
+    pub severity: Severity,
     /// Triage status: `open`, `ack`, `in_progress`, `suppressed` or `resolved`.
-    pub status: &'static str,
+    #[schema(value_type = String)]
+    pub status: Status,
     /// ID of the suppression that hides the finding.
     pub suppression: Option<u64>,
     /// One-sentence summary.
@@ -191,25 +201,33 @@ pub struct FindingView {
     /// Subject of the finding, such as a MAC address or sensor.
     pub subject: String,
     /// Affected sites.
-    pub sites: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub sites: Vec<SiteId>,
     /// IDs of up to 64 affected devices. `/findings/{id}/devices` lists all.
-    pub devices: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub devices: Vec<DeviceId>,
     /// Number of occurrences, as defined by the rule.
     pub count: u64,
     /// Time of the earliest supporting event.
-    pub first_seen: String,
+    #[schema(value_type = String)]
+    pub first_seen: Time,
     /// Time of the latest supporting event.
-    pub last_seen: String,
+    #[schema(value_type = String)]
+    pub last_seen: Time,
     /// Time the finding was raised.
-    pub raised_at: String,
+    #[schema(value_type = String)]
+    pub raised_at: Time,
     /// Time the finding's content last changed.
-    pub changed_at: String,
+    #[schema(value_type = String)]
+    pub changed_at: Time,
     /// For a campaign or an incident, its findings; for other findings, their campaigns and incident.
-    pub linked: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub linked: Vec<FindingId>,
     /// Number of those findings, also if `linked` is cut short.
     pub linked_count: usize,
     /// IDs of up to 32 supporting events, in commit order.
-    pub evidence: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub evidence: Vec<EventRef>,
     /// Rule-specific details. `widespread` marks an indicator that matches much of the fleet.
     pub detail: BTreeMap<String, String>,
     /// Revision, starting at 1. Incremented by triage and by changes to the rule, severity, sites,
@@ -228,11 +246,14 @@ pub struct FindingView {
     /// User who last updated the finding; `host` for the node's own host.
     pub updated_by: Option<String>,
     /// Time of the last update by a user.
-    pub updated_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub updated_at: Option<Time>,
     /// When a person first changed its status.
-    pub acknowledged_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub acknowledged_at: Option<Time>,
     /// When a person resolved it.
-    pub resolved_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub resolved_at: Option<Time>,
     /// `true_positive`, `benign` or `false_positive`, while it is resolved.
     pub verdict: Option<&'static str>,
     /// The findings of an incident, in the order in which they began.
@@ -321,15 +342,19 @@ pub struct IncidentAdvice {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct FindingPart {
     /// Finding ID.
-    pub id: String,
+    #[schema(value_type = String)]
+    pub id: FindingId,
     /// Its title for people.
     pub display_title: String,
     /// Its severity.
-    pub severity: &'static str,
+    #[schema(value_type = String)]
+    pub severity: Severity,
     /// Its triage status.
-    pub status: &'static str,
+    #[schema(value_type = String)]
+    pub status: Status,
     /// Time at which its behaviour began.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
 }
 
 /// A triage note.
@@ -338,7 +363,8 @@ pub struct FindingNote {
     /// Position in the thread, from 1.
     pub number: u64,
     /// Time the note was added.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// Author.
     pub by: String,
     /// The note.

@@ -2,8 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_domain::state::detection::findings::EventRef;
+use wardmesh_domain::state::sensing::periods::Cause;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// A hunt query.
 #[derive(Debug, Default, Deserialize, ToSchema)]
@@ -55,13 +59,16 @@ pub struct HuntView {
     /// Number of indicators searched for.
     pub indicator_count: u32,
     /// Searched sites; empty for all.
-    pub sites: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub sites: Vec<SiteId>,
     /// Whether hits raise no findings.
     pub lookup: bool,
     /// End of the watch; null if new traffic is not matched.
-    pub expires: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub expires: Option<Time>,
     /// Start of the requested time range.
-    pub since: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub since: Option<Time>,
     /// Periods that could not be searched, because their events are deleted, unrecorded or unavailable, or a site had no data.
     /// Complete once the hunt is no longer `running`.
     pub unsearched: Vec<UnsearchedPeriod>,
@@ -85,7 +92,8 @@ pub struct HuntView {
     /// User who started the hunt.
     pub by: String,
     /// Start time.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
 }
 
 /// The entries of a list that are not searched for as written.
@@ -105,13 +113,17 @@ pub struct IndicatorRemarks {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct UnsearchedPeriod {
     /// The site that had no data; null for a period of all sites.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// For a site: `not-begun`, `not-seen` or `incomplete`, as in `meta.without_data`.
-    pub cause: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub cause: Option<Cause>,
     /// Start; null for all earlier time.
-    pub from: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub from: Option<Time>,
     /// End.
-    pub until: String,
+    #[schema(value_type = String)]
+    pub until: Time,
 }
 
 /// The matches of one indicator at one site.
@@ -123,21 +135,27 @@ pub struct HitView {
     /// Indicator type: `address`, `network`, `domain`, `client` (JA4) or `certificate`.
     pub kind: &'static str,
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Number of matching events.
     pub count: u64,
     /// Time of the earliest matching event.
-    pub first_seen: String,
+    #[schema(value_type = String)]
+    pub first_seen: Time,
     /// Time of the latest matching event.
-    pub last_seen: String,
+    #[schema(value_type = String)]
+    pub last_seen: Time,
     /// IDs of up to 256 matching devices.
-    pub devices: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub devices: Vec<DeviceId>,
     /// Whether further devices matched.
     pub more_devices: bool,
     /// Those of the devices that only got the address in a DNS answer, and were not seen to contact it.
-    pub dns_answer_only: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub dns_answer_only: Vec<DeviceId>,
     /// Names or addresses of the first three devices. Devices that only got a DNS answer are named only if there is no other.
     pub device_names: Vec<String>,
     /// ID of the first matching event in commit order.
-    pub evidence: String,
+    #[schema(value_type = String)]
+    pub evidence: EventRef,
 }

@@ -1,17 +1,22 @@
 //! Requests and answers: remote access.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SiteId;
+use wardmesh_common::net::Transport;
+use wardmesh_detection::remote_access::Verdict;
 
 use crate::ToSchema;
 use crate::choices::RemoteTools;
 use crate::inventory::flows::HostView;
+use crate::members::Time;
 
 /// Connections of one tool between two hosts, with no silence longer than five minutes.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = RemoteSession)]
 pub struct SessionView {
     /// The site that saw the session.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// The remote end: the client, or the relay or server that the device connected to.
     pub source: HostView,
     /// The medical device.
@@ -21,20 +26,24 @@ pub struct SessionView {
     /// `rdp`, `vnc`, `ssh`, `telnet`, `teamviewer`, `anydesk` or `vpn`.
     pub tool: &'static str,
     /// Transport protocol.
-    pub transport: String,
+    #[schema(value_type = String)]
+    pub transport: Transport,
     /// Server port.
     pub port: Option<u16>,
     /// Time of the first packet.
-    pub start: String,
+    #[schema(value_type = String)]
+    pub start: Time,
     /// Time of the last packet so far.
-    pub end: String,
+    #[schema(value_type = String)]
+    pub end: Time,
     /// Bytes in both directions.
     pub bytes: u64,
     /// Bytes that the device sent.
     pub bytes_sent: u64,
     /// `approved`, `outside-window`, `unapproved`, or `unreviewed` for an inside source at a site
     /// without vendors.
-    pub status: &'static str,
+    #[schema(value_type = String)]
+    pub status: Verdict,
     /// The vendor whose sources include the remote end.
     pub vendor: Option<String>,
 }
@@ -46,7 +55,8 @@ pub struct VendorView {
     /// Vendor name, in lower case.
     pub name: String,
     /// Site ID; null for all sites.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// Approved source prefixes.
     pub sources: Vec<String>,
     /// Maintenance windows.
@@ -60,7 +70,8 @@ pub struct VendorView {
     /// The caller who set these terms.
     pub approved_by: String,
     /// Time when they were set.
-    pub approved_at: String,
+    #[schema(value_type = String)]
+    pub approved_at: Time,
 }
 
 /// Terms to approve. An omitted list allows any value.

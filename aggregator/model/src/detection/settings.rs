@@ -1,8 +1,11 @@
 //! Requests and answers: settings.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::detection::settings::HostRole;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// A learning period.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -44,7 +47,8 @@ pub struct HostView {
     /// Prefix in CIDR notation.
     pub address: String,
     /// The job that the host may do.
-    pub role: &'static str,
+    #[schema(value_type = String)]
+    pub role: HostRole,
     /// The user or token that authorised it.
     pub by: String,
     /// The reason given.
@@ -55,7 +59,8 @@ pub struct HostView {
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct BehaviourCoverage {
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// The behaviour.
     pub behaviour: &'static str,
     /// The rule of its findings; empty for what no rule can see.
@@ -83,7 +88,8 @@ pub struct ExpectedBehaviour {
     /// ID of the decision, which all targets of one finding share.
     pub id: u64,
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Detection rule.
     pub rule: String,
     /// Device ID, address or VPN pool; empty for a rule without a source.
@@ -99,7 +105,8 @@ pub struct ExpectedBehaviour {
     /// The reason given.
     pub reason: String,
     /// Time of the decision.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
 }
 
 /// A link template.

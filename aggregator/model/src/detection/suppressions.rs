@@ -1,9 +1,11 @@
 //! Requests and answers: suppressions.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::{DeviceId, SiteId};
 
 use crate::ToSchema;
 use crate::choices::Rules;
+use crate::members::Time;
 
 /// A temporary suppression of the findings that match every given field.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -35,9 +37,11 @@ pub struct SuppressionView {
     /// Match findings of this rule.
     pub rule: Option<String>,
     /// Match findings that concern only this site.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// Match findings that concern only this device.
-    pub device: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub device: Option<DeviceId>,
     /// Match findings with this `subject`.
     pub subject: Option<String>,
     /// Match findings whose devices are all in these prefixes.
@@ -49,9 +53,11 @@ pub struct SuppressionView {
     pub target: Option<String>,
     /// Start time, if one was given.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub from: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub from: Option<Time>,
     /// Expiry time. Expired suppressions remain listed.
-    pub until: String,
+    #[schema(value_type = String)]
+    pub until: Time,
     /// Whether the suppression is in effect.
     pub active: bool,
     /// Reason for the suppression.
@@ -59,7 +65,8 @@ pub struct SuppressionView {
     /// User who made the change.
     pub by: String,
     /// Creation time.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// Number of findings currently suppressed.
     pub hidden: usize,
 }

@@ -4,13 +4,17 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use serde::Serialize;
+use wardmesh_common::closed_set;
+use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::net::MacAddress;
-use wardmesh_common::time::Timestamp;
+use wardmesh_domain::state::inventory::evidence::Criticality;
+use wardmesh_domain::state::resources::weights::Factor;
 use wardmesh_inventory::uses::Use;
+use wardmesh_vulnerabilities::exposures::Urgency;
 
 use crate::ToSchema;
 use crate::inventory::units::ServiceState;
-use crate::members::{displayed_all, moment};
+use crate::members::{Time, displayed_all};
 
 /// A device summary; get the device for full details. Unknown values are null or empty.
 #[derive(Debug, Serialize, ToSchema)]
@@ -85,13 +89,11 @@ pub struct DeviceRow<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub zone: Option<&'a str>,
     /// Time of the earliest event at any site; null if `seen` is false.
-    #[serde(serialize_with = "moment")]
     #[schema(value_type = Option<String>, required)]
-    pub first_seen: Option<Timestamp>,
+    pub first_seen: Option<Time>,
     /// Time of the latest event; null if `seen` is false.
-    #[serde(serialize_with = "moment")]
     #[schema(value_type = Option<String>, required)]
-    pub last_seen: Option<Timestamp>,
+    pub last_seen: Option<Time>,
     /// Number of events, deduplicated across sensors.
     pub events: u64,
     /// Risk score and its reasons.
@@ -114,7 +116,8 @@ pub struct AttachmentView {
     /// The place in words.
     pub summary: String,
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Name of the switch or wireless controller, or else its address.
     pub switch: String,
     /// Its IP address.
@@ -135,9 +138,11 @@ pub struct AttachmentView {
     /// `radius`, `snmp`, `import`, `lldp`, `cdp` or `dhcp`. A DHCP relay may name its own interface instead of the port.
     pub source: String,
     /// Time of the first report.
-    pub first_seen: String,
+    #[schema(value_type = String)]
+    pub first_seen: Time,
     /// Time of the latest report.
-    pub last_seen: String,
+    #[schema(value_type = String)]
+    pub last_seen: Time,
     /// Whether the device has left, its session has stopped, or the switch no longer lists it.
     pub ended: bool,
 }
@@ -148,15 +153,17 @@ pub struct InEffect {
     /// By its label, or else by its class; null if neither tells.
     pub life_support: Option<bool>,
     /// `low`, `medium`, `high` or `critical`, by its labels or else by its class; null if it has neither.
-    pub criticality: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub criticality: Option<Criticality>,
     /// `planned`, `in-service`, `leaving`, `out-of-service` or `retired`.
     pub state: &'static str,
     /// `now`, `soon` or `routine`: that of its most urgent action against a vulnerability; null if it has none.
-    pub urgency: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub urgency: Option<Urgency>,
 }
 
 /// A device's risk score and its reasons.
-#[derive(Debug, Default, Hash, Serialize, ToSchema)]
+#[derive(Debug, Hash, Serialize, ToSchema)]
 #[schema(as = Risk)]
 pub struct RiskView {
     /// Score from 0 to 100.
@@ -173,7 +180,8 @@ pub struct RiskView {
     pub support_ends: Option<String>,
     /// How far the device was checked for vulnerabilities: `checked`, `partly_checked` or
     /// `not_checked`. A low score clears only a checked device.
-    pub assessment: &'static str,
+    #[schema(value_type = String)]
+    pub assessment: Assessment,
     /// Why it was not fully checked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub assessment_reason: Option<&'static str>,
@@ -186,7 +194,8 @@ pub struct RiskView {
 #[derive(Debug, Hash, Serialize, ToSchema)]
 pub struct RiskReason {
     /// `exposures`, `findings`, `end_of_life`, `services`, `internet`, `criticality` or `mitigations`.
-    pub factor: &'static str,
+    #[schema(value_type = String)]
+    pub factor: Factor,
     /// Points added; negative for mitigations.
     pub points: i16,
     /// The three most severe causes, and the number of others.
@@ -205,16 +214,22 @@ pub struct RiskReason {
 pub struct AddressSharing {
     /// Use of the address: `single`, `relay`, `pool` or `service`.
     #[serde(rename = "use")]
-    pub kind: &'static str,
+    #[schema(value_type = String)]
+    pub kind: Use,
     /// Present and true while that use is only suspected.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub use_suspected: bool,
     /// IDs of the relays, or a service's machines, through which the device is reached.
-    pub via: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub via: Vec<DeviceId>,
 }
 
 impl Default for AddressSharing {
     fn default() -> Self {
-        Self { kind: Use::Single.as_str(), use_suspected: false, via: Vec::new() }
+        Self { kind: Use::Single, use_suspected: false, via: Vec::new() }
     }
+}
+
+closed_set! {
+    pub enum Assessment { Checked = "checked", PartlyChecked = "partly_checked", NotChecked = "not_checked" }
 }

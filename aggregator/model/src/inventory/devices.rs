@@ -3,11 +3,17 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
+use wardmesh_common::id::{DeviceId, SensorId, SiteId};
+use wardmesh_common::net::Transport;
+use wardmesh_domain::state::detection::findings::EventRef;
+use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_domain::state::inventory::profile::Category;
 
 use crate::ToSchema;
 use crate::inventory::device_row::{AddressSharing, InEffect, RiskView};
 use crate::inventory::devices::annotations::SurroundingsView;
 use crate::inventory::units::ServiceState;
+use crate::members::Time;
 
 pub mod annotations;
 pub mod assembly;
@@ -43,7 +49,8 @@ pub struct DeviceView {
     /// Serial number.
     pub serial: Option<String>,
     /// Category: `medical`, `it`, `network`, `building` or `personal`.
-    pub category: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub category: Option<Category>,
     /// Operating system.
     pub os: Option<String>,
     /// Firmware version.
@@ -73,7 +80,8 @@ pub struct DeviceView {
     /// address within a site), `equipment` (reported by another device) or `listed`.
     pub identity: &'static str,
     /// Sites where the device was seen, in discovery order.
-    pub sites: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub sites: Vec<SiteId>,
     /// MAC addresses.
     pub macs: Vec<String>,
     /// Observed IP addresses.
@@ -92,20 +100,20 @@ pub struct DeviceView {
     /// Whether this is a host outside the tenant's networks, which counts in no total.
     pub external: bool,
     /// Time of the earliest event at any site.
-    #[schema(required)]
-    pub first_seen: Option<String>,
+    #[schema(value_type = Option<String>, required)]
+    pub first_seen: Option<Time>,
     /// The site of the earliest event.
-    #[schema(required)]
-    pub first_site: Option<String>,
+    #[schema(value_type = Option<String>, required)]
+    pub first_site: Option<SiteId>,
     /// The sensor of the earliest event.
-    #[schema(required)]
-    pub first_sensor: Option<String>,
+    #[schema(value_type = Option<String>, required)]
+    pub first_sensor: Option<SensorId>,
     /// Time of the latest event.
-    #[schema(required)]
-    pub last_seen: Option<String>,
+    #[schema(value_type = Option<String>, required)]
+    pub last_seen: Option<Time>,
     /// Time the device was added to the inventory.
-    #[schema(required)]
-    pub known_at: Option<String>,
+    #[schema(value_type = Option<String>, required)]
+    pub known_at: Option<Time>,
     /// Whether timestamps may be wrong because a sensor's clock was ahead.
     pub time_suspect: bool,
     /// Number of events, deduplicated across sensors.
@@ -132,7 +140,8 @@ pub struct DeviceDetail {
     /// Network services used or provided.
     pub services: Vec<ServiceView>,
     /// IDs of the devices merged into this one, such as other network interfaces.
-    pub parts: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub parts: Vec<DeviceId>,
     /// Prefix of the configured network that the device is in.
     pub network: Option<String>,
     /// Name of that network.
@@ -168,9 +177,11 @@ pub struct AddressView {
     /// IP address.
     pub ip: String,
     /// Time first seen.
-    pub first_seen: String,
+    #[schema(value_type = String)]
+    pub first_seen: Time,
     /// Time last seen.
-    pub last_seen: String,
+    #[schema(value_type = String)]
+    pub last_seen: Time,
     /// Whether the device claimed the address through ARP or NDP.
     pub on_link: bool,
 }
@@ -180,13 +191,17 @@ pub struct AddressView {
 #[schema(as = Presence)]
 pub struct PresenceView {
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Time first seen at this site.
-    pub first_seen: String,
+    #[schema(value_type = String)]
+    pub first_seen: Time,
     /// Time last seen at this site.
-    pub last_seen: String,
+    #[schema(value_type = String)]
+    pub last_seen: Time,
     /// IDs of the sensors that observed the device.
-    pub sensors: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub sensors: Vec<SensorId>,
     /// Number of events at this site, deduplicated across sensors.
     pub events: u64,
     /// Number of duplicate events already reported by another sensor at the same site.
@@ -194,7 +209,8 @@ pub struct PresenceView {
     /// Presence intervals in chronological order.
     pub visits: Vec<VisitView>,
     /// ID of the earliest event at this site.
-    pub evidence: String,
+    #[schema(value_type = String)]
+    pub evidence: EventRef,
 }
 
 /// A presence interval, with inclusive bounds.
@@ -202,9 +218,11 @@ pub struct PresenceView {
 #[schema(as = Visit)]
 pub struct VisitView {
     /// Time first seen.
-    pub from: String,
+    #[schema(value_type = String)]
+    pub from: Time,
     /// Time last seen.
-    pub to: String,
+    #[schema(value_type = String)]
+    pub to: Time,
     /// Whether this interval combines several older visits with gaps between them.
     pub broken: bool,
 }
@@ -214,7 +232,8 @@ pub struct VisitView {
 #[schema(as = ServiceSeen)]
 pub struct ServiceView {
     /// Transport: `tcp`, `udp`, `icmp`, `link` or `ip-<number>`.
-    pub transport: String,
+    #[schema(value_type = String)]
+    pub transport: Transport,
     /// Server port.
     pub port: Option<u16>,
     /// Application protocol, if recognised from the payload.
@@ -224,9 +243,11 @@ pub struct ServiceView {
     /// Whether the device is the server.
     pub serves: bool,
     /// Time first seen.
-    pub first_seen: String,
+    #[schema(value_type = String)]
+    pub first_seen: Time,
     /// Time last seen.
-    pub last_seen: String,
+    #[schema(value_type = String)]
+    pub last_seen: Time,
 }
 
 /// Evidence for one value of a device field.
@@ -234,7 +255,8 @@ pub struct ServiceView {
 #[schema(as = Evidence)]
 pub struct EvidenceView {
     /// Device field, such as `class`, `vendor`, `model` or `hostname`.
-    pub field: &'static str,
+    #[schema(value_type = String)]
+    pub field: Field,
     /// Field value.
     pub value: String,
     /// Source attribute, such as `dicom.calling_ae`.
@@ -242,13 +264,17 @@ pub struct EvidenceView {
     /// Weight, from 0 to 1,000.
     pub weight: u16,
     /// Time of the earliest supporting event.
-    pub first_seen: String,
+    #[schema(value_type = String)]
+    pub first_seen: Time,
     /// Time of the latest supporting event.
-    pub last_seen: String,
+    #[schema(value_type = String)]
+    pub last_seen: Time,
     /// Number of supporting events.
     pub sightings: u32,
     /// Sensor of the earliest event; null for manual and imported values.
-    pub sensor: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub sensor: Option<SensorId>,
     /// The site of the earliest event.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
 }

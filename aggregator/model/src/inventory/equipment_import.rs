@@ -1,6 +1,7 @@
 //! Requests and answers: equipment import.
 
 use serde::Serialize;
+use wardmesh_common::id::DeviceId;
 
 use crate::ToSchema;
 use crate::members::is_zero;
@@ -75,7 +76,8 @@ pub struct RowView {
     /// Identifier that matched: `serial`, `asset_tag`, `mac`, `hostname` or `ip`.
     pub matched_by: Option<&'static str>,
     /// ID of the matched device.
-    pub device: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub device: Option<DeviceId>,
     /// Reasons for rejecting the row.
     pub errors: Vec<String>,
     /// Ignored cells and doubts, if there are any.

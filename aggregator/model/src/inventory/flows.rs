@@ -1,8 +1,10 @@
 //! Requests and answers: flows.
 
 use serde::Serialize;
+use wardmesh_common::id::{DeviceId, SiteId};
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// Totals over the span.
 #[derive(Debug, Serialize, ToSchema)]
@@ -19,9 +21,11 @@ pub struct TotalsView {
     /// Bytes in both directions.
     pub bytes: u64,
     /// Time of the first packet.
-    pub first_seen: String,
+    #[schema(value_type = String)]
+    pub first_seen: Time,
     /// Time of the last packet.
-    pub last_seen: String,
+    #[schema(value_type = String)]
+    pub last_seen: Time,
 }
 
 /// The flows that one group opened to another.
@@ -55,7 +59,8 @@ pub struct DependentView {
     #[serde(flatten)]
     pub host: HostView,
     /// The host's site, or the server's if the caller may not see that.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// `inbound` if the host connects to the server, `outbound` if only the server connects to it.
     pub direction: &'static str,
     #[serde(flatten)]
@@ -71,7 +76,8 @@ pub struct PairView {
     /// The host that it contacted.
     pub server: HostView,
     /// The site whose sensor saw them.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Whether any flow was answered.
     pub answered: bool,
     #[serde(flatten)]
@@ -83,7 +89,8 @@ pub struct PairView {
 #[schema(as = FlowHost)]
 pub struct HostView {
     /// ID of the device that held the address at the time, if any.
-    pub id: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub id: Option<DeviceId>,
     /// Device name, DNS or TLS name, or else the address.
     pub name: String,
     /// IP address used.
@@ -99,11 +106,14 @@ pub struct HostView {
 #[schema(as = FlowSum)]
 pub struct FlowView {
     /// Start of the hour or day.
-    pub from: String,
+    #[schema(value_type = String)]
+    pub from: Time,
     /// ID of the device that opened the flow, or that an external peer connected to.
-    pub device: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub device: Option<DeviceId>,
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// IP address of the end that is not `device`.
     pub peer: Option<String>,
     /// Name of `peer`: the DNS or TLS name of a public host, or the name of a device.
@@ -139,9 +149,11 @@ pub struct FlowView {
     /// Whether the server answered. A TCP reset is no answer.
     pub answered: bool,
     /// Time of the first packet.
-    pub first_seen: String,
+    #[schema(value_type = String)]
+    pub first_seen: Time,
     /// Time of the last packet.
-    pub last_seen: String,
+    #[schema(value_type = String)]
+    pub last_seen: Time,
     /// Community ID of one of its connections. Null on a page of more than 200 totals, and if the
     /// event archive does not give one quickly.
     pub community_id: Option<String>,

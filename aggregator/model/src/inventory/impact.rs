@@ -1,9 +1,11 @@
 //! Requests and answers: impact.
 
 use serde::Serialize;
+use wardmesh_common::id::DeviceId;
 
 use crate::ToSchema;
 use crate::inventory::utilisation::{NamedUnit, QuietWindow};
+use crate::members::Time;
 use crate::system::data_gaps::PeriodWithoutData;
 
 /// What an outage would interrupt.
@@ -12,15 +14,18 @@ pub struct Impact {
     /// Name of the server, switch or access point.
     pub name: String,
     /// Its device ID, if it is in the inventory.
-    pub device: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub device: Option<DeviceId>,
     /// Time of the outage.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// Its local hour of the week, such as `Tue 14:00`.
     pub hour: String,
     /// Time zone of `hour` and `quietest`.
     pub tz: String,
     /// Start of the history.
-    pub since: String,
+    #[schema(value_type = String)]
+    pub since: Time,
     /// Medical devices that would lose it.
     pub medical_devices: usize,
     /// Those that support life.

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// An answer about the hosts that share a service and a maker of network interfaces.
 #[derive(Debug, Serialize, ToSchema)]
@@ -29,7 +30,8 @@ pub struct AnswerView {
     /// The author.
     pub by: String,
     /// Time of the answer.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
 }
 
 /// An answer to store.

@@ -3,10 +3,14 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_domain::documents::Use;
+use wardmesh_domain::state::inventory::homes::Basis;
+use wardmesh_inventory::uses::Standing;
 
 use crate::ToSchema;
 use crate::choices::AddressUses;
-use crate::members::{Change, given};
+use crate::members::{Change, Time, given};
 use crate::tables::TableLayout;
 
 /// An IP network of a site.
@@ -14,7 +18,8 @@ use crate::tables::TableLayout;
 #[schema(as = Network)]
 pub struct NetworkView {
     /// ID of its home site.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Prefix in CIDR notation.
     pub prefix: String,
     /// Display name.
@@ -31,12 +36,14 @@ pub struct NetworkView {
     pub seen_at: Vec<String>,
     /// Why this site is its home: `listing`, or `connections` if it is the nearest of the sites
     /// that saw the same ones. Null if no other site sees it.
-    pub home_reason: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub home_reason: Option<Basis>,
     /// Whether the network is configured and no sensor has seen it for 24 hours; null while a
     /// change is being evaluated.
     pub blind_spot: Option<bool>,
     /// Time of the latest traffic from the network, to ten minutes.
-    pub last_seen: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub last_seen: Option<Time>,
 }
 
 /// A network to create or update. An omitted member keeps its value; null clears it.
@@ -109,11 +116,12 @@ pub struct SkippedEntry {
 }
 
 /// A switch, router, wireless controller or access point that is polled or has a location.
-#[derive(Clone, Debug, Default, Serialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, ToSchema)]
 #[schema(as = Switch)]
 pub struct SwitchView {
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Its name, or else its address.
     pub name: String,
     /// The address that is polled.
@@ -121,7 +129,8 @@ pub struct SwitchView {
     /// The ward or room that its devices inherit.
     pub location: Option<String>,
     /// Time of the latest poll.
-    pub polled_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub polled_at: Option<Time>,
     /// MAC addresses on its access ports or access points, at the latest successful poll.
     pub stations: Option<u32>,
     /// Why the latest poll failed or was incomplete.
@@ -160,19 +169,22 @@ pub struct PortsImported {
 #[schema(as = AddressUse)]
 pub struct UseView {
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// IP address, prefix or MAC address.
     pub address: String,
     /// Use of the address.
     #[serde(rename = "use")]
     #[schema(inline, value_type = AddressUses)]
-    pub kind: &'static str,
+    pub kind: Use,
     /// Standing: `suspected`, `established` or `declared`.
-    pub standing: &'static str,
+    #[schema(value_type = String)]
+    pub standing: Standing,
     /// Signs of this use.
     pub evidence: Vec<&'static str>,
     /// ID of the device at the address; null for a declaration.
-    pub device: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub device: Option<DeviceId>,
     /// Name of that device.
     pub device_name: Option<String>,
 }

@@ -1,8 +1,10 @@
 //! Requests and answers: packs.
 
 use serde::Serialize;
+use wardmesh_common::id::DeviceId;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// The content of a fingerprint pack.
 #[derive(Debug, Default, Serialize, ToSchema)]
@@ -30,7 +32,8 @@ pub struct PackView {
     /// User who imported the pack.
     pub by: String,
     /// Time of the import.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
 }
 
 /// The result of importing or removing a pack.
@@ -61,7 +64,8 @@ pub struct PackPreview {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Reclassification {
     /// Device ID.
-    pub device: String,
+    #[schema(value_type = String)]
+    pub device: DeviceId,
     /// Attribute, such as `class` or `os`.
     pub field: &'static str,
     /// Current value.

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use serde_json::Value;
+use wardmesh_common::id::DeviceId;
 
 use crate::ToSchema;
 use crate::choices::QuestionKinds;
@@ -51,7 +52,8 @@ pub struct QuestionSubject {
     /// Display name.
     pub name: String,
     /// Device ID; null for a network, model or registrant.
-    pub device: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub device: Option<DeviceId>,
     /// The reason for the question.
     pub evidence: String,
 }

@@ -1,6 +1,7 @@
 //! Requests and answers: summary.
 
 use serde::Serialize;
+use wardmesh_common::id::DeviceId;
 
 use crate::ToSchema;
 
@@ -9,7 +10,8 @@ use crate::ToSchema;
 #[schema(as = DeviceSummary)]
 pub struct NamedDevice {
     /// Device ID.
-    pub id: String,
+    #[schema(value_type = String)]
+    pub id: DeviceId,
     /// The assigned name, or else a host name, AE title, asset tag, serial number or address.
     pub name: String,
     /// Most recent IP address, preferring IPv4.

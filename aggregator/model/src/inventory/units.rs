@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// Whether a device is in service.
 #[derive(Debug, Hash, Serialize, ToSchema)]
@@ -20,9 +21,11 @@ pub struct OutOfService {
     /// A person's reason, or the status in an equipment list.
     pub reason: String,
     /// Start time.
-    pub from: String,
+    #[schema(value_type = String)]
+    pub from: Time,
     /// End time, if one is set.
-    pub until: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub until: Option<Time>,
     /// `list` or `person`.
     pub source: &'static str,
 }

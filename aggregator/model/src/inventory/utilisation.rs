@@ -1,8 +1,11 @@
 //! Requests and answers: utilisation.
 
 use serde::Serialize;
+use wardmesh_common::id::DeviceId;
+use wardmesh_inventory::utilisation::Signal;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// A device's use.
 #[derive(Debug, Serialize, ToSchema)]
@@ -12,15 +15,18 @@ pub struct Utilisation {
     /// Whether a sensor saw it in the last 15 minutes.
     pub online: bool,
     /// Time when a sensor last saw it.
-    pub last_seen: String,
+    #[schema(value_type = String)]
+    pub last_seen: Time,
     /// `in-use`, `idle` or `unknown`.
     pub state: &'static str,
     /// The grounds for `state`.
     pub reason: String,
     /// What shows its use: `examinations`, `infusions` or `measurements`. Null if its class is not measured.
-    pub signal: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub signal: Option<Signal>,
     /// Start of the history.
-    pub since: String,
+    #[schema(value_type = String)]
+    pub since: Time,
     /// Time zone of `week`, `days` and `quietest`.
     pub tz: String,
     #[serde(flatten)]
@@ -85,7 +91,8 @@ pub struct FleetUse {
     /// The most units that were in use within one hour; null if no use was seen.
     pub peak: Option<u32>,
     /// Start of the latest such hour.
-    pub peak_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub peak_at: Option<Time>,
     /// Minutes in use, as a percentage of the observed minutes; null below four observed hours for each used unit.
     pub percent_in_use: Option<u64>,
     /// Observed minutes, as a percentage of all units' minutes.
@@ -102,7 +109,8 @@ pub struct FleetUse {
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct NamedUnit {
     /// Device ID.
-    pub id: String,
+    #[schema(value_type = String)]
+    pub id: DeviceId,
     /// Its most recognisable name.
     pub display_name: String,
 }

@@ -1,8 +1,10 @@
 //! Requests and answers: groups.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// A device group.
 #[derive(Debug, Serialize, ToSchema)]
@@ -11,7 +13,8 @@ pub struct GroupView {
     /// Group name.
     pub name: String,
     /// Site ID; null for all sites.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// The policy or patch whose approved devices are the members.
     pub policy: Option<String>,
     /// The query string of the device filter that selects the members.
@@ -31,15 +34,18 @@ pub struct GroupView {
     /// Its whole address. It starts with `http.public_url`, or else with the address at which the node was asked.
     pub feed_url: String,
     /// Expiry time of the token.
-    pub until: String,
+    #[schema(value_type = String)]
+    pub until: Time,
     /// Time of the latest fetch with the group's token, accurate to ten minutes.
-    pub fetched_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub fetched_at: Option<Time>,
     /// Address of that client.
     pub fetched_by: Option<String>,
     /// User who created the group.
     pub by: String,
     /// Creation time.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// A new token, shown once and not stored. Send it as the password of HTTP Basic, or as a bearer token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub token: Option<String>,

@@ -1,10 +1,13 @@
 //! Requests and answers: policies.
 
 use serde::Serialize;
+use wardmesh_common::id::{FindingId, SiteId};
 use wardmesh_domain::state::resources::segmentation::Definition;
+use wardmesh_segmentation::level::Level;
 
 use crate::ToSchema;
 use crate::choices::NeedAnswerWords;
+use crate::members::Time;
 use crate::segmentation::approvals::Approver;
 
 pub mod answers;
@@ -41,13 +44,16 @@ pub struct PolicyView {
     /// User who saved this revision.
     pub by: String,
     /// Time this revision was saved.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// Time by which it should be reviewed: 90 days later, or the end of a block.
-    pub review_due: String,
+    #[schema(value_type = String)]
+    pub review_due: Time,
     /// `policy`, `patch` or `block`.
     pub kind: &'static str,
     /// `contain`, `boundary`, `peers` or `services`; null for a patch or a block.
-    pub level: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub level: Option<Level>,
     /// Revision number.
     pub revision: u64,
     /// Source of this revision, such as `learned`.
@@ -57,9 +63,11 @@ pub struct PolicyView {
     /// Advisory of a patch.
     pub advisory: Option<String>,
     /// Finding of a block.
-    pub finding: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub finding: Option<FindingId>,
     /// End of a block.
-    pub expires: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub expires: Option<Time>,
     /// Number of devices in a patch or block.
     pub devices: Option<usize>,
     /// Attacks that a patch or block does not stop.
@@ -102,7 +110,8 @@ pub struct AllowedView {
 #[schema(as = PolicyRollout)]
 pub struct RolloutView {
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// `simulated`, `needs-second-approval`, `approved`, `monitoring`, `deployed`, `drifted`, or `outdated` if
     /// all of that concerns other revisions.
     pub status: &'static str,
@@ -145,7 +154,8 @@ pub struct RolloutView {
     /// User who confirmed it.
     pub confirmed_by: Option<String>,
     /// Time of the confirmation.
-    pub confirmed_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub confirmed_at: Option<Time>,
     /// Number of devices that the deployed rules still protect.
     pub protected_devices: Option<usize>,
     /// Number of devices whose every present address is in the deployed rules.
@@ -157,7 +167,8 @@ pub struct RolloutView {
     /// The stamp of the deployed rules.
     pub deployed_stamp: Option<String>,
     /// Time of the latest check against the equipment's listing; null if there was none.
-    pub checked_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub checked_at: Option<Time>,
     /// Whether the rules are recorded as gone.
     pub rules_missing: bool,
     /// Format of the deployed rules, if the confirmation named it.

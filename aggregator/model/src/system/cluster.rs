@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use wardmesh_common::id::NodeId;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// Cluster status as seen by one node.
 #[derive(Debug, Serialize, ToSchema)]
@@ -41,7 +42,8 @@ pub struct ClusterView {
 #[schema(as = LatestBackup)]
 pub struct BackupView {
     /// End of the download.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// Size of the snapshot, without rollups and archive.
     pub bytes: u64,
     /// Last log index in the snapshot.
@@ -55,7 +57,8 @@ pub struct RetiredView {
     /// Node ID.
     pub id: NodeId,
     /// Removal time.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
 }
 
 /// Digest of the replicated state at a log index, equal on all nodes.

@@ -3,8 +3,11 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::resources::connectors::Source;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// A source to sync with.
 #[derive(Deserialize, ToSchema)]
@@ -69,13 +72,15 @@ pub struct ConnectorView {
     pub name: String,
     /// Its type, as it was added.
     #[serde(rename = "type")]
-    pub kind: &'static str,
+    #[schema(value_type = String)]
+    pub kind: Source,
     /// The source without its query, or `file:NAME`.
     pub url: String,
     /// Seconds between syncs.
     pub every_seconds: u32,
     /// Default site.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// Column mapping.
     pub columns: Vec<String>,
     /// Whether it writes NetBox's custom fields.
@@ -91,11 +96,14 @@ pub struct ConnectorView {
     /// `new`, `running` from a request until its end, `ok` or `failing`.
     pub status: &'static str,
     /// End of the latest sync that read the whole source.
-    pub synced_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub synced_at: Option<Time>,
     /// Time of the next sync.
-    pub due_at: String,
+    #[schema(value_type = String)]
+    pub due_at: Time,
     /// Start of the current outage.
-    pub failing_since: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub failing_since: Option<Time>,
     /// Latest error of the current outage.
     pub error: Option<String>,
     /// What the sync at `synced_at` changed.

@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// The faults that the node serving the request knows of.
 #[derive(Debug, Serialize, ToSchema)]
@@ -10,13 +11,17 @@ pub struct Faults {
     /// The failed checks, and then the warnings.
     pub faults: Vec<Fault>,
     /// The node's wall clock; null if it cannot be compared with the calendar.
-    pub wall_clock: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub wall_clock: Option<Time>,
     /// The time by which the cluster dates records and expires credentials.
-    pub calendar: String,
+    #[schema(value_type = String)]
+    pub calendar: Time,
     /// The calendar without the steps and outages of the last day of running time.
-    pub steady_time: String,
+    #[schema(value_type = String)]
+    pub steady_time: Time,
     /// The time that orders commands. It never goes back.
-    pub log_time: String,
+    #[schema(value_type = String)]
+    pub log_time: Time,
 }
 
 /// A check that does not pass.

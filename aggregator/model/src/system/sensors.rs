@@ -3,8 +3,13 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::doctor::mirror::Kind;
+use wardmesh_common::id::{SensorId, SiteId};
+use wardmesh_common::wire::Lane;
+use wardmesh_domain::state::detection::findings::EventRef;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// A sensor to enrol.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -36,7 +41,8 @@ pub struct SensorEnrolled {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct SensorRevoked {
     /// Sensor UUID.
-    pub id: String,
+    #[schema(value_type = String)]
+    pub id: SensorId,
     /// Always `revoked`.
     pub state: &'static str,
 }
@@ -46,9 +52,11 @@ pub struct SensorRevoked {
 #[schema(as = Sensor)]
 pub struct SensorView {
     /// Sensor UUID.
-    pub id: String,
+    #[schema(value_type = String)]
+    pub id: SensorId,
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Display name.
     pub name: String,
     /// Sensor status: `online`, `silent` (no data for five minutes), `enrolled` (no data yet),
@@ -58,21 +66,28 @@ pub struct SensorView {
     /// Software version at the last handshake.
     pub version: String,
     /// Enrolment time.
-    pub enrolled_at: String,
+    #[schema(value_type = String)]
+    pub enrolled_at: Time,
     /// Revocation time.
-    pub revoked_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub revoked_at: Option<Time>,
     /// Start of the quarantine.
-    pub quarantined_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub quarantined_at: Option<Time>,
     /// Expiry time of the cluster-issued certificate; null if certificates are issued externally.
-    pub certificate_until: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub certificate_until: Option<Time>,
     /// Capture interfaces and files, in discovery order.
     pub interfaces: Vec<String>,
     /// Time of the earliest event, by the sensor's clock.
-    pub first_event: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub first_event: Option<Time>,
     /// Time of the latest event, by the sensor's clock.
-    pub last_event: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub last_event: Option<Time>,
     /// Time the latest batch was applied.
-    pub last_received: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub last_received: Option<Time>,
     /// Number of batches applied.
     pub batches: u64,
     /// Number of events applied, including those counted in `merged`.
@@ -115,13 +130,16 @@ pub struct ForkView {
     /// Sequence number of the latest occurrence.
     pub seq: u64,
     /// Time of the first occurrence.
-    pub first_at: String,
+    #[schema(value_type = String)]
+    pub first_at: Time,
     /// Time of the latest occurrence.
-    pub last_at: String,
+    #[schema(value_type = String)]
+    pub last_at: Time,
     /// Number of occurrences.
     pub count: u64,
     /// Reference to the first conflicting batch.
-    pub evidence: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub evidence: Option<EventRef>,
 }
 
 /// A fault of a sensor's mirror in one network.
@@ -129,7 +147,8 @@ pub struct ForkView {
 #[schema(as = MirrorFault)]
 pub struct MirrorFaultView {
     /// `broadcasts_only`, `one_direction`, `cut_frames`, `lost_packets` (before the sensor) or `dropped_packets` (by it).
-    pub kind: &'static str,
+    #[schema(value_type = String)]
+    pub kind: Kind,
     /// A /24 or /64 prefix; null for the whole sensor.
     pub network: Option<String>,
     /// Up to eight addresses of the hosts concerned.
@@ -153,9 +172,11 @@ pub struct CoverageView {
     /// Bytes on the wire.
     pub bytes: u64,
     /// Time of the first frame.
-    pub first_at: String,
+    #[schema(value_type = String)]
+    pub first_at: Time,
     /// Time of the latest frame, accurate to one minute.
-    pub last_at: String,
+    #[schema(value_type = String)]
+    pub last_at: Time,
 }
 
 /// Delivery progress of one lane in one epoch.
@@ -165,7 +186,8 @@ pub struct WatermarkView {
     /// Sensor epoch, as 16 hexadecimal digits.
     pub epoch: String,
     /// Delivery lane: `urgent` or `bulk`.
-    pub lane: &'static str,
+    #[schema(value_type = String)]
+    pub lane: Lane,
     /// Highest sequence number applied without gaps; 0 if none.
     pub contiguous_seq: u64,
     /// Number of events applied in this lane and epoch.

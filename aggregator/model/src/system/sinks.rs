@@ -1,9 +1,13 @@
 //! Requests and answers: sinks.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::sinks::{Format, SinkType, Topic};
 
 use crate::ToSchema;
 use crate::choices::{Severities, SinkFormats, SinkTypes, Topics};
+use crate::members::Time;
 
 /// A destination for notifications.
 #[derive(Deserialize, ToSchema)]
@@ -65,17 +69,22 @@ pub struct SinkView {
     pub name: String,
     /// Protocol.
     #[serde(rename = "type")]
-    pub kind: &'static str,
+    #[schema(value_type = String)]
+    pub kind: SinkType,
     /// Destination with possibly secret parts replaced by `...`, or `file:NAME`.
     pub url: String,
     /// Encoding.
-    pub format: &'static str,
+    #[schema(value_type = String)]
+    pub format: Format,
     /// Topics.
-    pub topics: Vec<&'static str>,
+    #[schema(value_type = Vec<String>)]
+    pub topics: Vec<Topic>,
     /// Lowest severity that is sent.
-    pub min_severity: &'static str,
+    #[schema(value_type = String)]
+    pub min_severity: Severity,
     /// Sites; empty for all.
-    pub sites: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub sites: Vec<SiteId>,
     /// Name of the secret file.
     pub secret_file: Option<String>,
     /// Mail recipients.
@@ -87,11 +96,13 @@ pub struct SinkView {
     /// Number of delivered messages.
     pub delivered: u64,
     /// Time of the latest delivery, which may be a heartbeat.
-    pub delivered_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub delivered_at: Option<Time>,
     /// Changes that left the feed before they were handled, or that the receiver rejected.
     pub missed: u64,
     /// Start of the current outage.
-    pub failing_since: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub failing_since: Option<Time>,
     /// Why the sink is `failing` or `degraded`.
     pub error: Option<String>,
 }

@@ -1,15 +1,18 @@
 //! Requests and answers: sites.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// A monitored facility.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Site)]
 pub struct SiteView {
     /// Site ID, as used in URLs.
-    pub id: String,
+    #[schema(value_type = String)]
+    pub id: SiteId,
     /// Display name.
     pub title: String,
     /// Site health: `ok`, `degraded` (a sensor is offline or sees no traffic), `silent` (all
@@ -17,7 +20,8 @@ pub struct SiteView {
     /// `unknown` (this node has had no leader contact for five minutes).
     pub health: &'static str,
     /// Creation time.
-    pub defined_at: String,
+    #[schema(value_type = String)]
+    pub defined_at: Time,
     /// Number of enrolled sensors, including revoked ones.
     pub sensors: u32,
     /// Number of devices seen at the site. A merged device counts once; external hosts do not count.
@@ -27,17 +31,22 @@ pub struct SiteView {
     /// Number of duplicate events already reported by another sensor at the same site.
     pub merged: u64,
     /// Time of the latest event, by the sensor's clock.
-    pub last_event: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub last_event: Option<Time>,
     /// Time the latest batch was applied.
-    pub last_received: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub last_received: Option<Time>,
     /// Time at which the site is retired automatically.
-    pub ends_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub ends_at: Option<Time>,
     /// Time at which the site was retired.
-    pub retired_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub retired_at: Option<Time>,
     /// The learning period in effect.
     pub learning_period_seconds: u64,
     /// End of the learning period, which starts with the site's first batch.
-    pub learning_until: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub learning_until: Option<Time>,
     /// Template of the links into the site's packet store.
     pub packet_link: Option<String>,
 }
@@ -65,7 +74,8 @@ pub struct SiteDefined {
     pub title: String,
     /// The end date, if the request set one.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub ends_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub ends_at: Option<Time>,
 }
 
 /// A site's end date.

@@ -1,8 +1,10 @@
 //! Requests and answers: tokens.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::{SensorId, SiteId};
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// Settings of a new enrolment token.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -41,7 +43,8 @@ pub struct TokenMade {
     /// Enrolment command to run on the sensor host.
     pub command: String,
     /// Expiry time.
-    pub expires_at: String,
+    #[schema(value_type = String)]
+    pub expires_at: Time,
 }
 
 /// Metadata of an enrolment token, without the secret.
@@ -53,7 +56,8 @@ pub struct TokenView {
     /// Token status: `open`, `spent`, `expired` or `withdrawn`.
     pub state: &'static str,
     /// Site that the sensors enrol at.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Display name of the sensors; empty to use each sensor's hostname.
     pub name: String,
     /// Maximum number of enrolments.
@@ -61,13 +65,16 @@ pub struct TokenView {
     /// Number of enrolments so far.
     pub used: u32,
     /// ID of a sensor to replace. The new sensor inherits its history.
-    pub replaces: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub replaces: Option<SensorId>,
     /// Whether each sensor needs approval before its events are accepted.
     pub approval: bool,
     /// Expiry time.
-    pub expires_at: String,
+    #[schema(value_type = String)]
+    pub expires_at: Time,
     /// User who created the token.
     pub by: String,
     /// Creation time.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
 }

@@ -1,9 +1,12 @@
 //! Requests and answers: advisories.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_domain::state::vulnerabilities::publications::ProductStatus;
+use wardmesh_vulnerabilities::exposures::Standing;
 
 use crate::ToSchema;
 use crate::choices::Ratings;
+use crate::members::Time;
 use crate::vulnerabilities::coverage::CoverageView;
 use crate::vulnerabilities::exposures::SiteCounts;
 
@@ -24,7 +27,8 @@ pub struct AdvisoryRow {
     /// Number of products listed.
     pub products: usize,
     /// Time of the latest import that created or changed the advisory.
-    pub imported_at: String,
+    #[schema(value_type = String)]
+    pub imported_at: Time,
     #[serde(flatten)]
     pub publication: AdvisoryPublication,
 }
@@ -71,7 +75,8 @@ pub struct VersionView {
     /// Product version, if observed.
     pub version: Option<String>,
     /// Exposure status.
-    pub state: &'static str,
+    #[schema(value_type = String)]
+    pub state: Standing,
     /// Number of devices.
     pub devices: u32,
 }
@@ -88,10 +93,12 @@ pub struct AdvisoryPublication {
     /// Document version.
     pub revision: Option<String>,
     /// Release time of this revision.
-    pub released_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub released_at: Option<Time>,
     /// For a CVE: the time at which its first record was published.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub published_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub published_at: Option<Time>,
     /// Address of the published advisory.
     pub url: Option<String>,
 }
@@ -131,7 +138,8 @@ pub struct AdvisedView {
     /// Whether the version range could be parsed for matching.
     pub understood: bool,
     /// Product status, such as `affected`, `under_investigation` or `fixed`.
-    pub status: &'static str,
+    #[schema(value_type = String)]
+    pub status: ProductStatus,
     /// CVE IDs for which the product has this status.
     pub cves: Vec<String>,
     /// Product that contains or runs this one.

@@ -1,5 +1,9 @@
 //! Requests and answers: exposures.
 
+use wardmesh_common::id::SiteId;
+use wardmesh_vulnerabilities::exposures::{Gap, Kind, Standing, Urgency};
+
+use crate::members::Time;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -47,7 +51,8 @@ pub struct MatrixRow {
     /// Highest priority among the advisory's exposures, from 0 to 1,000.
     pub score: u16,
     /// When to act on the most urgent of them: `now`, `soon` or `routine`. Null unless one is open.
-    pub urgency: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub urgency: Option<Urgency>,
     /// The days within which to act, by that urgency.
     pub act_within_days: Option<u16>,
     /// Device counts by site and exposure status: `{"north": {"affected": 3}}`. Listed equipment
@@ -104,7 +109,8 @@ pub struct DispositionScope {
     /// Firmware version or range; empty for all.
     pub firmware: String,
     /// Site; null for all.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// Number of units that the advisory matches now.
     pub devices: usize,
 }
@@ -132,7 +138,8 @@ pub struct ModelDisposition {
 #[schema(as = Software)]
 pub struct SoftwareView {
     /// `firmware`, `os`, `server`, `toolkit` or `component`.
-    pub kind: &'static str,
+    #[schema(value_type = String)]
+    pub kind: Kind,
     /// Product name.
     pub name: String,
     /// Maker, if known.
@@ -148,7 +155,8 @@ pub struct SoftwareView {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub conflict: Vec<ClaimView>,
     /// Why it was not checked for vulnerabilities, as a key of `meta.coverage.reasons`; null if it was.
-    pub not_checked: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub not_checked: Option<Gap>,
     /// The same in words, or `checked`.
     pub coverage: &'static str,
 }
@@ -212,13 +220,15 @@ pub struct ExposureView {
     pub fixed_version: Option<String>,
     /// Exposure status: `affected`, `likely`, `unknown`, `mitigated`, `accepted`, `fixed` or
     /// `not_affected`.
-    pub state: &'static str,
+    #[schema(value_type = String)]
+    pub state: Standing,
     /// Reason for the exposure status.
     pub reason: String,
     /// Exposure priority and its factors.
     pub priority: PriorityView,
     /// When to act: `now`, `soon` or `routine`. Null unless the exposure is open.
-    pub urgency: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub urgency: Option<Urgency>,
     /// The days within which to act, by its urgency.
     pub act_within_days: Option<u16>,
     /// The device's product that determined the status.
@@ -299,9 +309,11 @@ pub struct TreatmentView {
     /// User who made the change.
     pub by: String,
     /// Time the disposition was set.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// Expiry time; null for no expiry.
-    pub until: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub until: Option<Time>,
 }
 
 /// Devices at one site, by how they stand to an advisory; those without any are left out.

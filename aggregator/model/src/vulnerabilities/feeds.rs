@@ -1,8 +1,10 @@
 //! Requests and answers: feeds.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// The state of all vulnerability feeds.
 #[derive(Debug, Serialize, ToSchema)]
@@ -17,7 +19,8 @@ pub struct Feeds {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct FeedStatus {
     /// `csaf`, `kev`, `epss`, `nvd`, `osv` or `recalls`.
-    pub feed: &'static str,
+    #[schema(value_type = String)]
+    pub feed: Feed,
     /// `missing`, `partial`, `stale` or `current`.
     pub state: &'static str,
     /// False until `cluster upgrade` lets the cluster store this feed.
@@ -29,9 +32,11 @@ pub struct FeedStatus {
     /// Number of advisories, CVEs, records or recalls.
     pub entries: usize,
     /// Date of the data, or else of its latest import or check.
-    pub as_of: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub as_of: Option<Time>,
     /// Time of the latest complete `advisories update`.
-    pub checked_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub checked_at: Option<Time>,
     /// The recorded cursor, if `cursors=true`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cursor: Option<String>,

@@ -3,9 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use wardmesh_vulnerabilities::exposures::Standing;
+use wardmesh_common::id::SiteId;
+use wardmesh_vulnerabilities::exposures::{Relation, Standing};
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// The list that is right about a model's firmware.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -31,7 +33,8 @@ pub struct LinkView {
     /// Model name.
     pub model: String,
     /// `is`, `is_not`, or `imported` until somebody confirms it.
-    pub relation: &'static str,
+    #[schema(value_type = String)]
+    pub relation: Relation,
     /// `vendor:name`, as a source has it.
     pub product: String,
 }
@@ -83,7 +86,8 @@ pub struct SupportRequest {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct ModelTraffic {
     /// Start of the period.
-    pub since: String,
+    #[schema(value_type = String)]
+    pub since: Time,
     /// Number of units.
     pub units: usize,
     /// Those whose traffic was read: up to 20 of each site and firmware.
@@ -108,7 +112,8 @@ pub struct ModelConnection {
     /// Whether the peer is external.
     pub external: bool,
     /// Sites where it was seen.
-    pub sites: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub sites: Vec<SiteId>,
     /// Units that have it, by firmware.
     pub versions: BTreeMap<String, usize>,
     /// The oldest firmware that has it, if an older one was observed without it.
@@ -123,7 +128,8 @@ pub struct PolicyOutcome {
     /// Policy name.
     pub policy: String,
     /// Site.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Whether these rules are deployed, rather than only simulated or approved.
     pub deployed: bool,
     /// `blocked`, `allowed`, or `check` if the service is allowed only to other hosts.

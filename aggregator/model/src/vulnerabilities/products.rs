@@ -3,8 +3,11 @@
 use std::collections::BTreeSet;
 
 use serde::Serialize;
+use wardmesh_vulnerabilities::exposures::Relation;
 
 use crate::ToSchema;
+
+use crate::members::Time;
 
 /// The products that a model is, or may be.
 #[derive(Debug, Default, Serialize, ToSchema)]
@@ -26,7 +29,8 @@ pub struct ModelProducts {
     /// The author of the latest decision.
     pub decided_by: Option<String>,
     /// Its time.
-    pub decided_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub decided_at: Option<Time>,
 }
 
 /// A source's product for one model.
@@ -35,7 +39,8 @@ pub struct ModelProduct {
     /// `vendor:name`.
     pub product: String,
     /// `is`, `is_not`, `imported` or `undecided`.
-    pub relation: &'static str,
+    #[schema(value_type = String)]
+    pub relation: Relation,
     /// Whether it is probably the model or its firmware. While undecided, it may keep the model from being `checked`.
     pub strong: bool,
     /// The proper names in a source's description of it.

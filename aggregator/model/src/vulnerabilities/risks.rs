@@ -3,21 +3,27 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
+use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_vulnerabilities::exposures::Urgency;
 use wardmesh_vulnerabilities::risk::{Kind, Remedy};
 
 use crate::ToSchema;
 use crate::inventory::device_row::{InEffect, RiskView};
+use crate::members::Time;
 use crate::work::items::ActionWork;
 
 /// The change of one site's rates, in percentage points. A change is null if either day had no such device.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct SiteChange {
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Time of the earliest measurement of the last 30 days.
-    pub since: String,
+    #[schema(value_type = String)]
+    pub since: Time,
     /// Time of the latest hourly measurement.
-    pub until: String,
+    #[schema(value_type = String)]
+    pub until: Time,
     /// Medical devices without a known model.
     pub without_model: Option<i64>,
     /// Medical devices that no equipment list has.
@@ -38,7 +44,8 @@ pub struct RiskDay {
     /// UTC date.
     pub date: String,
     /// Time of the day's last measurement; null for today, which is computed for each request.
-    pub measured_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub measured_at: Option<Time>,
     /// Devices seen on the network, without external hosts.
     pub devices: u64,
     /// Mean risk score.
@@ -53,7 +60,8 @@ pub struct RiskDay {
 #[derive(Serialize, ToSchema)]
 pub struct RankedDevice<'a> {
     /// Device ID; null if `seen` is false.
-    pub id: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub id: Option<DeviceId>,
     /// The device ID, or for a CMMS entry the `asset_` ID that `/exposures` gives it.
     pub equipment: String,
     /// The assigned name, or else a host name, AE title, asset tag, serial number or address.
@@ -130,7 +138,8 @@ pub struct RankedAction {
     /// Highest risk score among the devices.
     pub max_risk: u8,
     /// When to act on the most urgent flaw that it addresses: `now`, `soon` or `routine`. Null if it addresses none.
-    pub urgency: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub urgency: Option<Urgency>,
     /// The days within which to act, by that urgency.
     pub act_within_days: Option<u16>,
     /// IDs of the advisories that it addresses.

@@ -1,6 +1,8 @@
 //! Requests and answers: sboms.
 
 use serde::Serialize;
+use wardmesh_domain::state::vulnerabilities::publications::ProductStatus;
+use wardmesh_vulnerabilities::exposures::Gap;
 
 use crate::ToSchema;
 
@@ -58,7 +60,8 @@ pub struct SbomComponent {
     /// ID in the document, package URLs and CPE names.
     pub references: Vec<String>,
     /// Why it cannot be checked for vulnerabilities, as in `meta.coverage`; null if it can.
-    pub not_checked: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub not_checked: Option<Gap>,
 }
 
 /// A manufacturer's statement on one vulnerability.
@@ -67,7 +70,8 @@ pub struct VexStatement {
     /// CVE or other vulnerability ID.
     pub vulnerability: String,
     /// `affected`, `under_investigation`, `unknown`, `fixed` or `not_affected`.
-    pub status: &'static str,
+    #[schema(value_type = String)]
+    pub status: ProductStatus,
     /// Component reference; empty for the whole product.
     pub target: String,
     /// Versions of the target; empty for all.

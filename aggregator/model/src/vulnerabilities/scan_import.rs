@@ -1,6 +1,7 @@
 //! Requests and answers: scan import.
 
 use serde::Serialize;
+use wardmesh_inventory::scanner_exports::Scanner;
 
 use crate::ToSchema;
 
@@ -10,7 +11,8 @@ pub struct ImportedScan {
     /// Whether this was a dry run that changed nothing.
     pub dry_run: bool,
     /// `nessus` (also for Tenable's other products), `qualys` or `greenbone`.
-    pub scanner: &'static str,
+    #[schema(value_type = String)]
+    pub scanner: Scanner,
     /// Number of devices that the report's hosts were joined to.
     pub matched: usize,
     /// Number of hosts without a device. Their results wait for it, unless a remark says that they were left out.

@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// The stored results of one scanner.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -16,9 +17,12 @@ pub struct ScannerResults {
     /// Number of hosts whose results wait for their devices.
     pub waiting: usize,
     /// Time of the oldest result.
-    pub oldest: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub oldest: Option<Time>,
     /// Time of the latest result.
-    pub latest: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub latest: Option<Time>,
     /// Time of the latest import that changed them.
-    pub imported_at: String,
+    #[schema(value_type = String)]
+    pub imported_at: Time,
 }

@@ -1,15 +1,18 @@
 //! Requests and answers: activity.
 
 use serde::Serialize;
+use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// One change.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Activity)]
 pub struct ActivityView {
     /// Time.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// The author's name in the audit log.
     pub by: String,
     /// The author's own name, if the author is a person.
@@ -27,7 +30,8 @@ pub struct ActivityView {
     /// The author's note or reason.
     pub note: Option<String>,
     /// The sites of the subject; empty for all.
-    pub sites: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub sites: Vec<SiteId>,
     /// The ID for `/changes`, while the change can be undone.
     pub change: Option<u64>,
 }

@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// A change of labels or findings.
 #[derive(Debug, Serialize, ToSchema)]
@@ -15,7 +16,8 @@ pub struct ChangeView {
     /// Author.
     pub by: String,
     /// Time.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// Whether it was undone.
     pub undone: bool,
     /// Values that the undo kept, because they had been changed again.

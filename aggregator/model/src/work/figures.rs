@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::{DeviceId, SiteId};
 
 use crate::ToSchema;
 use crate::inventory::device_row::RiskView;
@@ -73,7 +74,8 @@ pub struct FigureImport {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct FigureChange {
     /// Device ID.
-    pub id: String,
+    #[schema(value_type = String)]
+    pub id: DeviceId,
     /// `added` if the figure counts it now, else `removed`.
     pub change: &'static str,
     /// Its present state; null if it was deleted or has left the caller's sites.
@@ -90,7 +92,8 @@ pub struct ChangedDevice {
     /// Physical location, or else the care area.
     pub location: Option<String>,
     /// Sites of the device.
-    pub sites: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub sites: Vec<SiteId>,
     /// Whether it was first seen within the week.
     pub new: bool,
     /// Whether it is retired.

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use wardmesh_domain::state::detection::work::Task;
+use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_domain::state::detection::findings::Severity;
+use wardmesh_domain::state::detection::work::{Progress, Task};
 
 use crate::ToSchema;
-use crate::members::{Change, given};
+use crate::members::{Change, Time, given};
 use crate::work::tickets::TicketView;
 
 /// A task with an owner and a due date.
@@ -22,11 +24,14 @@ pub struct WorkView {
     /// The ID of the advisory, recall or finding, or the key of the remedy.
     pub subject: String,
     /// Its sites; empty for all.
-    pub sites: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub sites: Vec<SiteId>,
     /// The sites that have open units.
-    pub open_sites: BTreeSet<String>,
+    #[schema(value_type = BTreeSet<String>)]
+    pub open_sites: BTreeSet<SiteId>,
     /// Severity. It sets the default due date of work without an urgency.
-    pub severity: &'static str,
+    #[schema(value_type = String)]
+    pub severity: Severity,
     /// `now`, `soon` or `routine`: that of its action or advisory. Null if it is closed, or addresses no open vulnerability.
     pub urgency: Option<&'static str>,
     /// Set while it is open.
@@ -39,7 +44,8 @@ pub struct WorkView {
     /// The name of that person or team; null if the owner is unknown or disabled.
     pub owner_name: Option<String>,
     /// Due time.
-    pub due: String,
+    #[schema(value_type = String)]
+    pub due: Time,
     /// Number of a ticket in another system.
     pub ticket: Option<String>,
     /// Link to that ticket.
@@ -61,11 +67,13 @@ pub struct WorkView {
     /// Notes, oldest first.
     pub notes: Vec<WorkNote>,
     /// Creation time.
-    pub created_at: String,
+    #[schema(value_type = String)]
+    pub created_at: Time,
     /// Creator.
     pub created_by: String,
     /// Closing time.
-    pub closed_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub closed_at: Option<Time>,
     /// The caller lacks some of its sites, and can only mark its own units.
     pub read_only: bool,
 }
@@ -82,7 +90,8 @@ pub struct ActionWork {
     /// The name of that person or team.
     pub owner_name: Option<String>,
     /// Due time.
-    pub due: String,
+    #[schema(value_type = String)]
+    pub due: Time,
     /// Units that count.
     pub total: usize,
     /// Units that are fixed or done.
@@ -93,7 +102,8 @@ pub struct ActionWork {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct WorkNote {
     /// Time.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// Author.
     pub by: String,
     /// Text.
@@ -113,19 +123,23 @@ pub struct AcceptanceView {
     /// `device`, `model`, or `listed` for equipment that no sensor has seen.
     pub scope: &'static str,
     /// Device ID, for the scope `device`.
-    pub device: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub device: Option<DeviceId>,
     /// Name of the device or model.
     pub name: String,
     /// Sites; empty for all.
-    pub sites: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub sites: Vec<SiteId>,
     /// Reason.
     pub reason: String,
     /// Who decided.
     pub by: String,
     /// When.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// Expiry; null for none.
-    pub until: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub until: Option<Time>,
     /// Whether it has expired.
     pub expired: bool,
 }
@@ -238,7 +252,7 @@ pub struct NewTicket {
 }
 
 /// One device or listed unit of a work item.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Serialize, ToSchema)]
 #[schema(as = WorkUnit)]
 pub struct UnitView {
     /// Device ID, or an ID that starts with `asset_` if `seen` is false.
@@ -250,13 +264,15 @@ pub struct UnitView {
     /// Site.
     pub site: Option<String>,
     /// `open`, `fixed` (it reports a fixed version), `done` (by a person or a list), `deferred` or `removed`.
-    pub state: &'static str,
+    #[schema(value_type = String)]
+    pub state: Progress,
     /// Why it has that state.
     pub reason: Option<String>,
     /// The person who set the state.
     pub by: Option<String>,
     /// When the state was set.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// Current firmware.
     pub firmware: Option<String>,
     /// Serial number.
@@ -268,7 +284,8 @@ pub struct UnitView {
     /// Switch and port, or access point.
     pub attachment: Option<String>,
     /// When a sensor last saw it.
-    pub last_seen: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub last_seen: Option<Time>,
     /// Starts of two-hour windows in which it was observed idle in the last four weeks, such as `Tue 03:00`. Empty if none is known.
     /// Confirm at the bedside.
     pub idle: Vec<String>,

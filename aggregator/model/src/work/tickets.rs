@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// A ticket in another system.
 #[derive(Debug, Default, Serialize, ToSchema)]
@@ -25,7 +26,8 @@ pub struct TicketView {
     /// Whether a person can ask for another in its place.
     pub replaceable: bool,
     /// Time at which it was last read.
-    pub checked_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub checked_at: Option<Time>,
 }
 
 /// The tickets of a work item or a finding.

@@ -1,9 +1,12 @@
 //! Requests and answers: views.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_domain::state::detection::sinks::SinkType;
+use wardmesh_domain::state::detection::views::Listing;
 
 use crate::ToSchema;
 use crate::choices::Listings;
+use crate::members::Time;
 
 /// The settings of a view.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -38,7 +41,8 @@ pub struct ViewView {
     /// Unique name.
     pub name: String,
     /// `devices`, `findings` or `report`.
-    pub list: &'static str,
+    #[schema(value_type = String)]
+    pub list: Listing,
     /// Filters, order and columns.
     pub query: String,
     /// Who saved it.
@@ -54,7 +58,8 @@ pub struct ViewView {
     /// Whether it notifies when a device enters it.
     pub notify: bool,
     /// Time of the latest scheduled delivery.
-    pub sent_at: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub sent_at: Option<Time>,
     /// Why it is not being delivered.
     pub error: Option<String>,
 }
@@ -66,7 +71,8 @@ pub struct WorkSink {
     pub name: String,
     /// Its type, such as `email`.
     #[serde(rename = "type")]
-    pub kind: &'static str,
+    #[schema(value_type = String)]
+    pub kind: SinkType,
     /// Which of the topics `work`, `views` and `assignments` it has.
     pub topics: Vec<&'static str>,
 }

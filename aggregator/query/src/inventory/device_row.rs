@@ -13,6 +13,7 @@ use wardmesh_inventory::cmms::unseen::Unseen;
 use wardmesh_inventory::summary::{display_name, unit_id};
 use wardmesh_model::inventory::device_row::{AddressSharing, DeviceRow, RiskView};
 use wardmesh_model::inventory::units::ServiceState;
+use wardmesh_model::members::Time;
 use wardmesh_vulnerabilities::exposures::Equipment;
 
 use crate::inventory::device_row::attachment::attachment_view;
@@ -72,8 +73,8 @@ pub fn device_row_of<'a>(
         external: device.is_external(),
         network: network.map(|network| network.prefix.to_string()),
         zone: network.map(|network| network.zone.as_str()).filter(|zone| !zone.is_empty()),
-        first_seen: seen.then_some(device.first_seen),
-        last_seen: seen.then_some(device.last_seen),
+        first_seen: seen.then_some(Time(device.first_seen)),
+        last_seen: seen.then_some(Time(device.last_seen)),
         events: device.events,
         risk,
     };
@@ -143,10 +144,11 @@ const fn shown(ip: IpAddr) -> usize {
 mod tests {
     #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-    use wardmesh_domain::state::testkit::{Fleet, from_ip, says, sighting};
+    use wardmesh_domain::state::testkit::{from_ip, says, sighting};
     use wardmesh_inventory::testkit::fleet_at;
 
     use super::*;
+    use crate::inventory::units::service::service_state_of;
 
     fn written(device: &Device) -> String {
         without_risk(&device_row_of(
@@ -155,7 +157,7 @@ mod tests {
             service_state_of(None),
             None,
             &Surroundings::default(),
-            RiskView::default(),
+            no_risk(),
         ))
     }
 
@@ -165,6 +167,19 @@ mod tests {
             !["risk", "display_name", "seen", "service_state", "use", "via"].contains(&key.as_str())
         });
         row.to_string()
+    }
+
+    fn no_risk() -> RiskView {
+        RiskView {
+            score: 0,
+            level: "low",
+            reasons: Vec::new(),
+            end_of_life: None,
+            support_ends: None,
+            assessment: wardmesh_model::inventory::device_row::Assessment::Checked,
+            assessment_reason: None,
+            conflicts: Vec::new(),
+        }
     }
 
     #[test]
@@ -180,14 +195,7 @@ mod tests {
             class: None,
             vendor: None,
             category: None,
-            ..device_row_of(
-                &device,
-                None,
-                service_state_of(None),
-                None,
-                &around,
-                RiskView::default(),
-            )
+            ..device_row_of(&device, None, service_state_of(None), None, &around, no_risk())
         };
         assert_eq!(without_risk(&row).len(), BARE_LENGTH);
     }

@@ -306,7 +306,7 @@ fn select_rows(lines: &[Line], most: usize) -> Vec<RowView> {
         line: line.line as u64,
         status: line.status(),
         matched_by: line.matched_by,
-        device: line.listed.device.map(|device| device.to_string()),
+        device: line.listed.device,
         errors: line.errors.clone(),
         remarks: line.remarks.clone(),
     };

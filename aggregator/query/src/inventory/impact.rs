@@ -374,7 +374,7 @@ pub async fn assess(
         devices.truncate(LISTED_MAX);
         Ok(Impact {
             name: subject.name,
-            device: subject.device.map(|id| id.to_string()),
+            device: subject.device,
             at: time(at),
             hour: format!("{} {}", DAYS[slot / 24], calendar.clock(slot)),
             since: time(calendar.start(0)),

@@ -78,7 +78,7 @@ impl QueryApi {
 const WINDOWS_MAX: usize = 5;
 
 pub fn named_unit(device: &Device) -> NamedUnit {
-    NamedUnit { id: device.id.to_string(), display_name: display_name(device) }
+    NamedUnit { id: device.id, display_name: display_name(device) }
 }
 
 pub fn windows(

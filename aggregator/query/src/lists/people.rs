@@ -1,6 +1,5 @@
 //! The list of people, for access reviews.
 
-use wardmesh_common::time::Timestamp;
 use wardmesh_domain::documents::Person;
 use wardmesh_domain::state::resources::credentials::Role;
 use wardmesh_model::access::people::PersonView;
@@ -25,13 +24,13 @@ crate::fields! { for<'a> |row: &'a Shown<'a>|
     "id" "Person ID" Text => &row.person.id;
     "name" "Person" Text => &row.person.name;
     "address" "E-mail address" Text => row.person.address.as_ref();
-    "role" "Role" Keyword => Cell::from_iter(row.person.roles.iter().copied());
+    "role" "Role" Keyword => Cell::from_iter(row.person.roles.iter().map(|role| role.as_str()));
     "site" "Sites" Site => row.person.sites.as_ref().map_or_else(|| Cell::from(ALL_SITES).also(row.all_sites), Cell::from_iter);
     "team" "Teams" Text => Cell::from_iter(&row.person.teams);
     "state" "Status" Choice(&["active", "invited", "needs-enrolment", "disabled", "joined"]) => row.person.state;
     "single_sign_on" "Single sign-on" Flag => row.person.method == "oidc";
     "second_factor" "Second factor" Flag => row.person.second_factor;
-    "last_sign_in" "Last sign-in" Time => row.person.last_sign_in.as_ref().and_then(|at| at.parse::<Timestamp>().ok());
+    "last_sign_in" "Last sign-in" Time => row.person.last_sign_in.map(|at| at.0);
     "tokens" "Tokens" Number => row.person.live_tokens;
 }
 

@@ -137,7 +137,8 @@ impl Translated {
                 "support_ends_by" => {
                     let length =
                         Some(first.trim_start_matches('+')).filter(|text| span(text).is_some());
-                    let end = length.map(str::to_owned).or(deadline(first, now).map(time));
+                    let deadline = deadline(first, now).map(|at| time(at).to_string());
+                    let end = length.map(str::to_owned).or(deadline);
                     self.add("support_ends", end.map(|end| format!("<={end}")));
                 }
                 "field" => {

@@ -12,12 +12,7 @@ const SITES_MAX: usize = 5;
 pub(crate) fn period_without_data(
     DataGap { site, from, until, cause }: DataGap,
 ) -> PeriodWithoutData {
-    PeriodWithoutData {
-        site: site.to_string(),
-        from: time_of(from),
-        until: time(until),
-        cause: cause.as_str(),
-    }
+    PeriodWithoutData { site: site.clone(), from: time_of(from), until: time(until), cause: cause }
 }
 
 /// The interruptions among some periods, with each site's latest one. `None` if there are none.
@@ -26,12 +21,13 @@ pub(crate) fn in_words(periods: &[PeriodWithoutData]) -> Option<String> {
     let sites = Vec::from_iter(all.chunk_by(|one, next| one.site == next.site));
     let each = sites.iter().take(SITES_MAX).filter_map(|own| {
         let (latest, earlier) = own.split_last()?;
-        let from = wording::minute(latest.from.as_deref()?)?;
+        let from = wording::minute(&latest.from?.to_string())?;
         let more = match earlier.len() {
             0 => String::new(),
             count => format!(" and in {}", counted(count as u64, "earlier period")),
         };
-        Some(format!("at {} from {from} to {}{more}", latest.site, wording::minute(&latest.until)?))
+        let until = wording::minute(&latest.until.to_string())?;
+        Some(format!("at {} from {from} to {until}{more}", latest.site))
     });
     let others = sites.len().saturating_sub(SITES_MAX) as u64;
     let others = (others > 0).then(|| format!("at {}", counted(others, "more site")));

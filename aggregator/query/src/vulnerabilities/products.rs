@@ -28,7 +28,7 @@ const ALIKE: [Attribute; 3] = [Attribute::Vendor, Attribute::Model, Attribute::F
 fn model_product(offer: Offer) -> ModelProduct {
     ModelProduct {
         product: offer.product,
-        relation: offer.relation.as_str(),
+        relation: offer.relation,
         strong: offer.is_strong,
         described_with: offer.words,
         opens: Vec::new(),
@@ -71,7 +71,7 @@ fn add_to_products(
             products.products.push(model_product(offer));
         }
     }
-    let unlinked = products.products.iter_mut().filter(|one| one.relation != Relation::Is.as_str());
+    let unlinked = products.products.iter_mut().filter(|one| one.relation != Relation::Is);
     unlinked.for_each(|one| try_product(one, &identity));
 }
 

@@ -99,7 +99,7 @@ impl Request {
         });
         let view = ImportedScan {
             dry_run: self.dry_run,
-            scanner: report.scanner.as_str(),
+            scanner: report.scanner,
             matched: plan.added + plan.updated + plan.unchanged,
             unmatched: plan.unmatched.len(),
             results: plan.results,

@@ -32,6 +32,8 @@ pub enum Gap {
     NotNamed,
 }
 
+wardmesh_common::serialize_as_str!(Gap);
+
 impl Gap {
     pub const ALL: [Self; 7] = [
         Self::NotYetAssessed,

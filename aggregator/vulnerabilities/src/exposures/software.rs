@@ -41,6 +41,8 @@ pub enum Kind {
     Component,
 }
 
+wardmesh_common::serialize_as_str!(Kind);
+
 impl Kind {
     pub const fn as_str(self) -> &'static str {
         match self {

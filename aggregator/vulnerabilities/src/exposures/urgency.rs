@@ -22,6 +22,8 @@ pub enum Urgency {
     Routine,
 }
 
+wardmesh_common::serialize_as_str!(Urgency);
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Exploitation {
     Known,

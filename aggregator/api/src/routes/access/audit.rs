@@ -24,7 +24,7 @@ pub(crate) const PERMIT: Permit = OPERATIONS.own[0].permit;
 fn deed_view(view: &Pinned<'_>, record: &AuditRecord) -> DeedView {
     let (deed, provenance) = (&record.entry, record.provenance.as_ref());
     DeedView {
-        tenant: deed.tenant.to_string(),
+        tenant: deed.tenant.clone(),
         number: deed.place,
         at: deed.at.to_string(),
         by: deed.by.clone(),

@@ -17,7 +17,7 @@ fn console_session(session: &Session) -> ConsoleSession {
         id: session.id(),
         name: name.clone(),
         method: session.method(),
-        roles: login.roles.iter().map(|role| role.as_str()).collect(),
+        roles: login.roles.iter().copied().collect(),
         sites: login.sites.as_ref().map(|all| all.iter().map(ToString::to_string).collect()),
         at: time(*at),
         until: time(login.until),

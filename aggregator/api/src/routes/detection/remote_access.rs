@@ -79,18 +79,18 @@ async fn answer(api: Api, request: ListRequest) -> Reply {
     let taken = ranked(&paging, reviewed, |(session, verdict, vendor)| {
         let ((device, source), row) = (session.ends(), &session.row);
         SessionView {
-            site: row.site.to_string(),
+            site: row.site.clone(),
             source: hosts.of(source, row.peer_name.as_deref().filter(|_| !session.is_inbound)),
             device: hosts.of(device, None),
             direction: direction(session.is_inbound),
             tool: session.tool,
-            transport: row.transport.to_string(),
+            transport: row.transport,
             port: row.port,
             start: time(row.counts.first),
             end: time(row.counts.last),
             bytes: row.counts.total_bytes(),
             bytes_sent: if session.is_inbound { row.counts.peer_bytes } else { row.counts.bytes },
-            status: verdict.as_str(),
+            status: *verdict,
             vendor: vendor.map(str::to_owned),
         }
     })?;

@@ -184,7 +184,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         settings.hosts.iter().map(|host| HostView {
             site: settings.site.as_ref().map(SiteId::to_string),
             address: host.prefix.to_string(),
-            role: host.role.as_str(),
+            role: host.role,
             by: host.by.clone(),
             reason: host.reason.clone(),
         })

@@ -34,8 +34,8 @@ fn suppression_view(state: &Pinned<'_>, one: &Suppression) -> SuppressionView {
     SuppressionView {
         id: one.number,
         rule,
-        site: site.map(|site| site.to_string()),
-        device: device.map(|device| device.to_string()),
+        site,
+        device: device,
         subject,
         hosts: hosts.iter().map(ToString::to_string).collect(),
         target,

@@ -31,7 +31,7 @@ fn network_view(
 ) -> NetworkView {
     let Network { site, prefix, name, vlan, zone, shared, .. } = row.network.clone();
     NetworkView {
-        site: site.to_string(),
+        site: site.clone(),
         prefix: prefix.to_string(),
         name: Some(name).filter(|name| !name.is_empty()),
         vlan,
@@ -39,7 +39,7 @@ fn network_view(
         shared,
         source: if row.configured { "configured" } else { "learned" },
         seen_at: others.iter().flat_map(|one| &one.far).map(SiteId::to_string).collect(),
-        home_reason: others.map(|one| one.basis.as_str()),
+        home_reason: others.map(|one| one.basis),
         blind_spot: state.is_blind_spot(row),
         last_seen: time_of(row.last_seen),
     }

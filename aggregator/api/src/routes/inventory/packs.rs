@@ -167,7 +167,7 @@ async fn preview(api: Api, asked: Asked, knowledge: Knowledge, pack: Option<Pack
             if preview.changed <= LISTED_MAX {
                 preview.listed = preview.changed;
                 preview.changes.extend(changes.into_iter().map(|(field, before, after)| {
-                    Reclassification { device: device.id.to_string(), field, before, after }
+                    Reclassification { device: device.id, field, before, after }
                 }));
             }
         }

@@ -1,12 +1,12 @@
 //! `/questions`: the facts that only the hospital can confirm.
 
 use data_encoding::HEXLOWER;
-use serde_json::{Value, json};
+use serde_json::json;
 use wardmesh_model::choices::QuestionKinds;
 use wardmesh_model::inventory::questions::{KINDS, QuestionSubject, QuestionView, QuestionWrite};
 use wardmesh_query::inventory::questions::look_alikes::KIND as LOOK_ALIKES;
 use wardmesh_query::inventory::questions::products::NONE;
-use wardmesh_query::inventory::questions::{self, Question, Write};
+use wardmesh_query::inventory::questions::{Question, Write};
 
 use crate::access::hash;
 use crate::http::choices::not_among;
@@ -121,7 +121,7 @@ fn question_view(question: &Question) -> QuestionView {
     let subjects = subjects.iter().map(|one| QuestionSubject {
         key: one.key.clone(),
         name: one.name.clone(),
-        device: one.device.map(|id| id.to_string()),
+        device: one.device,
         evidence: one.evidence.clone(),
     });
     let group = match &topic.write {

@@ -1,7 +1,5 @@
 //! `/totals`: counts of devices and open findings, without paging through their lists.
 
-use std::collections::BTreeMap;
-
 use wardmesh_domain::state::detection::findings::Status;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_model::inventory::totals::Totals;

@@ -75,7 +75,7 @@ fn group_view(group: &DeviceGroup, view: &View<'_>, origin: &str) -> GroupView {
     let of_filter = |count: usize| settings.policy.is_none().then_some(count);
     GroupView {
         name: settings.name.clone(),
-        site: settings.site.as_ref().map(ToString::to_string),
+        site: settings.site.clone(),
         policy: settings.policy.clone(),
         filter: settings.policy.is_none().then(|| from_stored(Listing::Devices, &settings.filter)),
         notice: notice(settings),

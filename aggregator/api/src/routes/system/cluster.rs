@@ -2,7 +2,6 @@
 //!
 //! By default the answer is this node's own knowledge, because it is read when the cluster is broken.
 
-use wardmesh_common::id::NodeId;
 use wardmesh_domain::documents::LatestBackup;
 use wardmesh_domain::state::detection::retired_nodes::RetiredNode;
 use wardmesh_domain::state::storage::digest::{DIGESTS_MAX, Digest};

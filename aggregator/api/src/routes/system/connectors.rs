@@ -1,7 +1,5 @@
 //! `/connectors`: scheduled syncs with inventories, ticket systems and threat feeds.
 
-use std::collections::BTreeMap;
-
 use wardmesh_connectors::client::{self, Client};
 use wardmesh_connectors::inventories;
 use wardmesh_connectors::sinks::health::connector_key;
@@ -35,9 +33,9 @@ fn connector_view(api: &Api, connector: &Connector) -> ConnectorView {
         findings,
         url: inventories::destination(&settings),
         name: settings.name,
-        kind: settings.source.as_str(),
+        kind: settings.source,
         every_seconds: settings.interval_seconds,
-        site: settings.site.map(|site| site.to_string()),
+        site: settings.site,
         columns: if settings.source.is_inventory() { settings.columns } else { Vec::new() },
         write_back: settings.writes_back,
         stage: settings.stages,

@@ -114,7 +114,7 @@ async fn revoke(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let sensor = find(&api.view(&asked), &id)?.id;
     let index = api.propose(&asked, Action::Revoke(sensor)).await?;
-    let body = axum::Json(SensorRevoked { id: sensor.to_string(), state: "revoked" });
+    let body = axum::Json(SensorRevoked { id: sensor, state: "revoked" });
     Ok(applied_at(index, body.into_response()))
 }
 

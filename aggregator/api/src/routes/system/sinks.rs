@@ -47,11 +47,11 @@ fn sink_view(view: &View<'_>, sink: &Sink) -> SinkView {
     SinkView {
         url: settings::destination(&settings),
         name: settings.name,
-        kind: settings.kind.as_str(),
-        format: settings.format.as_str(),
-        topics: settings.filter.topics.iter().map(|topic| topic.as_str()).collect(),
-        min_severity: settings.filter.min_severity.as_str(),
-        sites: settings.filter.sites.iter().flatten().map(ToString::to_string).collect(),
+        kind: settings.kind,
+        format: settings.format,
+        topics: settings.filter.topics.iter().copied().collect(),
+        min_severity: settings.filter.min_severity,
+        sites: settings.filter.sites.iter().flatten().cloned().collect(),
         secret_file: settings.secret_file,
         to: settings.to,
         status,
@@ -244,10 +244,13 @@ async fn change(
         let view = api.view(&asked);
         let sink = find(&view, &name)?;
         let old = sink_view(&view, sink);
-        let topics =
-            change.topics.unwrap_or_else(|| old.topics.into_iter().map(str::to_owned).collect());
-        let severity = change.min_severity.as_deref().unwrap_or(old.min_severity);
-        let filter = filter(&view, &topics, Some(severity), &change.sites.unwrap_or(old.sites));
+        let topics = change
+            .topics
+            .unwrap_or_else(|| old.topics.iter().map(|topic| topic.as_str().to_owned()).collect());
+        let severity = change.min_severity.as_deref().unwrap_or(old.min_severity.as_str());
+        let sites =
+            change.sites.unwrap_or_else(|| old.sites.iter().map(ToString::to_string).collect());
+        let filter = filter(&view, &topics, Some(severity), &sites);
         Settings {
             name: change.save_as.unwrap_or(name),
             filter: filter.map_err(|(_, cause)| invalid(cause))?,

@@ -18,7 +18,7 @@ operations! {
 fn site_view(view: &View<'_>, site: &Site, health: &'static str, devices: u64) -> SiteView {
     let (end, period) = (view.site_end(site), view.learning_period(site));
     SiteView {
-        id: site.id.to_string(),
+        id: site.id.clone(),
         title: site.title.clone(),
         health,
         defined_at: time(site.defined_at),

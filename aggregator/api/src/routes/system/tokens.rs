@@ -27,11 +27,11 @@ fn token_view(token: &enrolment::Token, now: Timestamp) -> TokenView {
     TokenView {
         id: *number,
         state: token.state(now),
-        site: invite.site.to_string(),
+        site: invite.site.clone(),
         name: invite.name.clone(),
         uses: invite.uses,
         used: *used,
-        replaces: invite.replaces.map(|sensor| sensor.to_string()),
+        replaces: invite.replaces,
         approval: invite.approval,
         expires_at: time(invite.until),
         by: by.clone(),

@@ -24,7 +24,7 @@ operations! {
 fn version_view(
     (InstalledCount { name, version, standing }, devices): (InstalledCount, u32),
 ) -> VersionView {
-    VersionView { name, version, state: standing.as_str(), devices }
+    VersionView { name, version, state: standing, devices }
 }
 
 fn advisory_row(advised: &Advised) -> AdvisoryRow {

@@ -35,7 +35,7 @@ async fn status(api: Api, asked: Asked) -> Reply {
     let feeds = Feed::ALL.iter().map(|feed| {
         let (freshness, position) = (state.freshness(*feed), state.feed_position(*feed));
         FeedStatus {
-            feed: feed.as_str(),
+            feed: *feed,
             state: freshness.state(),
             available: match feed {
                 Feed::Recalls => feed.since() <= state.apply_version(),

@@ -80,12 +80,12 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let (row, sbom) = find(&survey, &id)?;
     let current = api.view(&asked).current_feeds();
     let component = |(Component { name, version, supplier, references }, gap): (_, Option<Gap>)| {
-        SbomComponent { not_checked: gap.map(Gap::as_str), name, version, supplier, references }
+        SbomComponent { not_checked: gap, name, version, supplier, references }
     };
     let statement = |Statement {
                          vulnerability, status, target, versions, justification, ..
                      }| {
-        VexStatement { vulnerability, status: status.as_str(), target, versions, justification }
+        VexStatement { vulnerability, status: status, target, versions, justification }
     };
     let components =
         sbom.components.iter().cloned().zip(gaps(&survey, &id, current)).map(component).collect();

@@ -69,7 +69,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
                     subject: subject.as_ref().map(|(_, id)| id.clone()),
                     detail: given(detail),
                     note: given(note),
-                    sites: sites.iter().map(ToString::to_string).collect(),
+                    sites: sites.iter().cloned().collect(),
                     change: view
                         .provenance(entry)
                         .map(|one| one.change)

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use wardmesh_domain::state::detection::work::{Progress, Task, WorkItem};
+use wardmesh_domain::state::detection::work::{Progress, WorkItem};
 use wardmesh_inventory::cmms::unseen::Unseen;
 use wardmesh_model::work::items::{ActionWork, WorkNote, WorkView};
 use wardmesh_query::work::items::progress::SELECTION_PREFIX;
@@ -60,15 +60,15 @@ fn work_view(view: &View<'_>, item: Cow<'_, WorkItem>) -> WorkView {
             task.origin.as_str()
         },
         subject: task.subject.clone(),
-        sites: task.sites.iter().map(ToString::to_string).collect(),
+        sites: task.sites.iter().cloned().collect(),
         open_sites: item
             .units
             .iter()
             .filter(|unit| unit.progress == Progress::Open)
             .filter_map(|unit| unit.site.as_ref())
-            .map(ToString::to_string)
+            .cloned()
             .collect(),
-        severity: task.severity.as_str(),
+        severity: task.severity,
         urgency: None,
         task: item.closed_at.is_none().then(|| task.clone()),
         status: status(&item, now),

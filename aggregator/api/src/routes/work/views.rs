@@ -26,7 +26,7 @@ fn view_view(view: &View<'_>, saved: &SavedView) -> ViewView {
     let schedule = own.and(settings.schedule.as_ref());
     ViewView {
         name: settings.name.clone(),
-        list: settings.listing.as_str(),
+        list: settings.listing,
         query: from_stored(settings.listing, &settings.query),
         owner: saved.owner.clone(),
         shared: settings.is_shared,
@@ -197,11 +197,7 @@ async fn sinks(api: Api, request: ListRequest) -> Reply {
         &view,
         all,
         |(one, _)| one.name.clone().into_bytes(),
-        |(one, topics)| WorkSink {
-            name: one.name.clone(),
-            kind: one.kind.as_str(),
-            topics: topics.clone(),
-        },
+        |(one, topics)| WorkSink { name: one.name.clone(), kind: one.kind, topics: topics.clone() },
     )
 }
 

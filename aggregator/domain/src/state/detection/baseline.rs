@@ -26,7 +26,7 @@ use crate::state::storage::table::{Entity, Removable, Table};
 use crate::state::{Feature, State};
 
 /// Rows of all tenants.
-pub(in crate::state) const BASELINE_MAX: usize = if cfg!(test) { 1_024 } else { FIRSTS_MAX };
+pub const BASELINE_MAX: usize = if cfg!(test) { 1_024 } else { FIRSTS_MAX };
 
 /// Beyond this many, candidates are reported without waiting.
 const CANDIDATES_MAX: usize = BASELINE_MAX / 16;

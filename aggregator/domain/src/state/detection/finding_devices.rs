@@ -27,6 +27,8 @@ pub enum Role {
     Reached,
 }
 
+wardmesh_common::serialize_as_str!(Role);
+
 words!(Role { Affected => "affected", Reached => "reached" });
 
 /// One device of a finding, at one site.

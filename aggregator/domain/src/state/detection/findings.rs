@@ -45,6 +45,8 @@ pub enum Status {
     Resolved,
 }
 
+wardmesh_common::serialize_as_str!(Status);
+
 words!(Status {
     Open => "open",
     Ack => "ack",

@@ -8,7 +8,7 @@ mod accumulate;
 mod actors;
 pub mod alerts;
 pub mod announced;
-pub(super) mod baseline;
+pub mod baseline;
 pub(super) mod campaigns;
 mod capacity;
 pub mod changes;

@@ -41,6 +41,8 @@ pub enum HostRole {
     Administration,
 }
 
+wardmesh_common::serialize_as_str!(HostRole);
+
 words!(HostRole {
     Scanner => "scanner",
     Monitoring => "monitoring",

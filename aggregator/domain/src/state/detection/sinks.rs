@@ -34,6 +34,8 @@ pub enum SinkType {
     Alertmanager,
 }
 
+wardmesh_common::serialize_as_str!(SinkType);
+
 words!(SinkType { Webhook => "webhook", Syslog => "syslog", Email => "email", Splunk => "splunk", Alertmanager => "alertmanager" });
 
 /// The encoding of messages.
@@ -56,6 +58,8 @@ pub enum Format {
     /// Plain text.
     Text,
 }
+
+wardmesh_common::serialize_as_str!(Format);
 
 words!(Format {
     Json => "json",
@@ -88,6 +92,8 @@ pub enum Topic {
     /// The findings below the sink's lowest severity, in one message a day. Since apply version 6.
     Digest,
 }
+
+wardmesh_common::serialize_as_str!(Topic);
 
 words!(Topic { Findings => "findings", Exposures => "exposures", Audit => "audit", Heartbeat => "heartbeat", Work => "work", Views => "views", Assignments => "assignments", Digest => "digest" });
 

@@ -29,6 +29,8 @@ pub enum Listing {
     PolicyRules,
 }
 
+wardmesh_common::serialize_as_str!(Listing);
+
 words!(Listing {
     Devices => "devices",
     Findings => "findings",

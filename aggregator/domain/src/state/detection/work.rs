@@ -40,6 +40,8 @@ pub enum Progress {
     Removed,
 }
 
+wardmesh_common::serialize_as_str!(Progress);
+
 words!(Progress { Open => "open", Fixed => "fixed", Done => "done", Deferred => "deferred", Removed => "removed" });
 
 #[derive(Clone, Debug, PartialEq, Eq)]

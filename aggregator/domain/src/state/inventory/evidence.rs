@@ -72,6 +72,8 @@ pub enum Field {
     Lifecycle,
 }
 
+wardmesh_common::serialize_as_str!(Field);
+
 words!(Field {
     Class => "class",
     Vendor => "vendor",
@@ -109,6 +111,8 @@ pub enum Criticality {
     /// An outage may cost a life.
     Critical,
 }
+
+wardmesh_common::serialize_as_str!(Criticality);
 
 words!(Criticality { Low => "low", Medium => "medium", High => "high", Critical => "critical" });
 

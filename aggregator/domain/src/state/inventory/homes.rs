@@ -38,6 +38,8 @@ pub enum Basis {
     Connections,
 }
 
+wardmesh_common::serialize_as_str!(Basis);
+
 words!(Basis {
     Distance => "distance",
     Timing => "timing",

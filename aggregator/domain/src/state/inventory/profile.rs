@@ -35,6 +35,8 @@ pub enum Category {
     Personal,
 }
 
+wardmesh_common::serialize_as_str!(Category);
+
 words!(Category {
     Medical => "medical",
     It => "it",

@@ -29,6 +29,8 @@ pub enum Source {
     Redmine,
 }
 
+wardmesh_common::serialize_as_str!(Source);
+
 words!(Source {
     NetBox => "netbox", List => "list", Taxii => "taxii",
     ServiceNow => "servicenow", JiraCloud => "jira", JiraDataCenter => "jira-data-center", Redmine => "redmine",

@@ -34,6 +34,8 @@ pub enum Role {
     Admin,
 }
 
+wardmesh_common::serialize_as_str!(Role);
+
 words!(Role {
     Viewer => "viewer",
     Analyst => "analyst",

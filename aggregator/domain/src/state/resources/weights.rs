@@ -33,6 +33,8 @@ pub enum Factor {
     Mitigations,
 }
 
+wardmesh_common::serialize_as_str!(Factor);
+
 words!(Factor {
     Exposures => "exposures",
     Findings => "findings",

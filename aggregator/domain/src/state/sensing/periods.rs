@@ -56,6 +56,8 @@ pub enum Cause {
     Incomplete,
 }
 
+wardmesh_common::serialize_as_str!(Cause);
+
 words!(Cause { NotBegun => "not-begun", NotSeen => "not-seen", Incomplete => "incomplete" });
 
 /// A period for which a site lacks data.

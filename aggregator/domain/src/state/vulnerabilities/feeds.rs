@@ -32,6 +32,8 @@ pub enum Feed {
     Recalls,
 }
 
+wardmesh_common::serialize_as_str!(Feed);
+
 words!(Feed {
     Csaf => "csaf",
     Kev => "kev",

@@ -101,6 +101,8 @@ pub enum ProductStatus {
     NotAffected,
 }
 
+wardmesh_common::serialize_as_str!(ProductStatus);
+
 words!(ProductStatus {
     Affected => "affected",
     FirstAffected => "first_affected",

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use crate::ToSchema;
 use crate::inventory::device_row::AttachmentView;
+use crate::members::Time;
 
 /// A note on a device.
 #[derive(Debug, Hash, Serialize, ToSchema)]
@@ -14,7 +15,8 @@ pub struct DeviceNote {
     /// Note ID.
     pub id: u64,
     /// Time it was added.
-    pub at: String,
+    #[schema(value_type = String)]
+    pub at: Time,
     /// Author.
     pub by: String,
     /// The note.

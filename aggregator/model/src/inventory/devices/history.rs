@@ -1,19 +1,17 @@
 //! Requests and answers: devices / history.
 
 use serde::Serialize;
-use wardmesh_common::time::Timestamp;
 
 use crate::ToSchema;
-use crate::members::moment;
+use crate::members::Time;
 
 /// An entry in a device's history.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = DeviceChanged)]
 pub struct ChangeView {
     /// Time of the change.
-    #[serde(serialize_with = "moment")]
     #[schema(value_type = String)]
-    pub at: Timestamp,
+    pub at: Time,
     /// Change type: an evidence field such as `class`; `site`, `ip`, `service` or `finding`; or a
     /// user action (`label`, `merge`, `split`).
     pub what: String,

@@ -1,8 +1,10 @@
 //! Requests and answers: devices / lists.
 
 use serde::Serialize;
+use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// An imported equipment list.
 #[derive(Debug, Serialize, ToSchema)]
@@ -10,13 +12,15 @@ pub struct EquipmentList {
     /// `default`, a given name, `site:SITE` or `site:SITE:NAME`.
     pub name: String,
     /// The site that it was imported for.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// Number of entries.
     pub entries: u64,
     /// Number of entries matched to a device.
     pub matched: u64,
     /// Time of the latest import that changed it.
-    pub changed_at: String,
+    #[schema(value_type = String)]
+    pub changed_at: Time,
     /// Whether that import is still running or was cut off, so that old and new entries are mixed.
     pub incomplete: bool,
 }

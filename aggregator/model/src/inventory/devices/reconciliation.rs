@@ -1,6 +1,7 @@
 //! Requests and answers: devices / reconciliation.
 
 use serde::Serialize;
+use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
 
@@ -26,7 +27,8 @@ pub struct ReconciledView {
     /// The list that holds the entry.
     pub list: Option<String>,
     /// Site of the entry, or the latest site of an unlisted device.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// Display name.
     pub name: Option<String>,
     /// Firmware version.

@@ -1,8 +1,12 @@
 //! Requests and answers: policies / blocked.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::resources::segmentation::Direction;
+use wardmesh_segmentation::blocked::Verdict;
 
 use crate::ToSchema;
+use crate::members::Time;
 
 /// The blocked calls of one service between the devices and one network.
 #[derive(Debug, Serialize, ToSchema)]
@@ -10,13 +14,16 @@ pub struct BlockedCalls {
     /// Identifies them at their site.
     pub id: String,
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// `interruption` or `violation`, after the finding that they raise, or `stopped` for a stranger's or a covered computer's.
-    pub verdict: &'static str,
+    #[schema(value_type = String)]
+    pub verdict: Verdict,
     /// The reason to take an interruption for care, or that the calls are a computer's.
     pub reason: Option<&'static str>,
     /// `outbound` if a device called, else `inbound`.
-    pub direction: String,
+    #[schema(value_type = String)]
+    pub direction: Direction,
     /// Such as `tcp 4601`.
     pub service: String,
     /// The peers' subnet.
@@ -30,7 +37,8 @@ pub struct BlockedCalls {
     /// Number of the policy's devices.
     pub devices: usize,
     /// Time of the last packet.
-    pub last_seen: String,
+    #[schema(value_type = String)]
+    pub last_seen: Time,
     /// The entry that blocks them.
     pub entry: String,
 }
@@ -56,5 +64,6 @@ pub struct RuleUse {
     /// Such as `allow outbound role:pacs tcp 104`.
     pub entry: String,
     /// Time of the last recorded packet that it decides on; null if there is none.
-    pub last_used: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub last_used: Option<Time>,
 }

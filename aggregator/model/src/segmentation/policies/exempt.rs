@@ -1,6 +1,7 @@
 //! Requests and answers: policies / exempt.
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SiteId;
 use wardmesh_domain::state::resources::segmentation::Prefix;
 
 use crate::ToSchema;
@@ -9,7 +10,8 @@ use crate::ToSchema;
 #[derive(Debug, Serialize, ToSchema)]
 pub struct DoNotBlock {
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Addresses and prefixes.
     pub addresses: Vec<String>,
 }

@@ -1,6 +1,8 @@
 //! Requests and answers: policies / reach.
 
 use serde::Serialize;
+use wardmesh_domain::state::resources::segmentation::{Direction, Family};
+use wardmesh_segmentation::reach::Kind;
 
 use crate::ToSchema;
 
@@ -17,11 +19,14 @@ pub struct ReachTable {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct ReachColumn {
     /// `outbound` if the device opens the connection, else `inbound`.
-    pub direction: String,
+    #[schema(value_type = String)]
+    pub direction: Direction,
     /// `ipv4` or `ipv6`.
-    pub family: String,
+    #[schema(value_type = String)]
+    pub family: Family,
     /// `ransomware-paths`, `administration`, `web`, `dhcp` or `other`.
-    pub kind: &'static str,
+    #[schema(value_type = String)]
+    pub kind: Kind,
     /// Such as `tcp 22-23`, `icmp` or `other protocols`.
     pub services: Vec<String>,
 }

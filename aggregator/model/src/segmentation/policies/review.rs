@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
+use wardmesh_common::id::{DeviceId, SiteId};
+use wardmesh_segmentation::needs::Status;
 
 use crate::ToSchema;
 use crate::segmentation::policies::reach::{ReachGroup, ReachTable};
@@ -36,7 +38,8 @@ pub struct NeedView {
     /// The profile or standard that describes it.
     pub source: &'static str,
     /// `seen` in the history, `allowed` by the rules, or `open`.
-    pub status: &'static str,
+    #[schema(value_type = String)]
+    pub status: Status,
     /// For an open need, the hosts that serve it for other classes or sites.
     pub hosts: Vec<String>,
 }
@@ -93,7 +96,8 @@ pub struct PolicyCaution {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct ReviewedDevice {
     /// Device ID.
-    pub id: String,
+    #[schema(value_type = String)]
+    pub id: DeviceId,
     /// Display name.
     pub name: String,
 }
@@ -102,7 +106,8 @@ pub struct ReviewedDevice {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct SiteReview {
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Revision number.
     pub revision: u64,
     /// Whether the addresses are those of the recorded simulation, which an approval freezes. Otherwise they are today's.

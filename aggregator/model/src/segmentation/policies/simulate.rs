@@ -3,10 +3,13 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use wardmesh_domain::state::resources::segmentation::{Peer, Prefix};
+use wardmesh_common::id::SiteId;
+use wardmesh_domain::state::resources::segmentation::{Direction, Peer, Prefix};
+use wardmesh_segmentation::level::Level;
 
 use crate::ToSchema;
 use crate::inventory::summary::NamedDevice;
+use crate::members::Time;
 use crate::segmentation::policies::review::ReviewView;
 use crate::system::data_gaps::PeriodWithoutData;
 
@@ -51,7 +54,8 @@ pub struct PolicySimulation {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct SiteSimulation {
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// Number of devices that the policy applies to.
     pub devices: usize,
     /// Number of flows evaluated.
@@ -75,7 +79,8 @@ pub struct SiteSimulation {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct LevelEffect {
     /// `boundary`, `peers`, `services` or `contain`.
-    pub level: &'static str,
+    #[schema(value_type = String)]
+    pub level: Level,
     /// The site's other hosts.
     pub hosts_before: usize,
     /// Those of them that can still open a connection to the devices.
@@ -93,7 +98,8 @@ pub struct LevelEffect {
 #[schema(as = PolicyForecast)]
 pub struct ForecastView {
     /// End of the traffic from which trial rules were learned; null without traffic, and for a block.
-    pub learned_until: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub learned_until: Option<Time>,
     /// Later flows that the trial rules would have blocked.
     pub blocked: u64,
     /// Reasons that the next connection may be blocked. They also lead `warnings`.
@@ -113,13 +119,15 @@ pub struct ForecastRisk {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct BlockedFlow {
     /// Site ID.
-    pub site: String,
+    #[schema(value_type = String)]
+    pub site: SiteId,
     /// The policy's device.
     pub device: Option<NamedDevice>,
     /// Its address at the time.
     pub address: String,
     /// `outbound` if the device opened the flows, else `inbound`.
-    pub direction: String,
+    #[schema(value_type = String)]
+    pub direction: Direction,
     /// Address of the peer.
     pub peer: String,
     /// Device name or DNS name of the peer.
@@ -135,9 +143,11 @@ pub struct BlockedFlow {
     /// Bytes in both directions.
     pub bytes: u64,
     /// Time of the first packet.
-    pub first_seen: String,
+    #[schema(value_type = String)]
+    pub first_seen: Time,
     /// Time of the last packet.
-    pub last_seen: String,
+    #[schema(value_type = String)]
+    pub last_seen: Time,
     /// The entry that blocks them.
     pub entry: String,
 }

@@ -11,7 +11,7 @@ pub fn attachment_view((site, place): (&SiteId, &Attachment)) -> AttachmentView 
     let is_counted = place.shared > 1 || matches!(place.source.as_str(), "import" | "snmp");
     AttachmentView {
         summary: place.to_string(),
-        site: site.to_string(),
+        site: site.clone(),
         switch: place.switch_name().to_owned(),
         switch_address: known(&place.switch_address),
         port: place.named_port().map(str::to_owned),

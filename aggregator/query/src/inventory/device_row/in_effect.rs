@@ -1,10 +1,8 @@
 //! The values in effect of one device, as the API shows them.
 
 use wardmesh_domain::state::inventory::devices::Device;
-use wardmesh_domain::state::inventory::evidence::Criticality;
 use wardmesh_inventory::cmms::service::Absence;
 use wardmesh_model::inventory::device_row::InEffect;
-use wardmesh_vulnerabilities::exposures::Urgency;
 use wardmesh_vulnerabilities::risk::Risk;
 
 use crate::inventory::in_effect;
@@ -12,8 +10,8 @@ use crate::inventory::in_effect;
 pub fn in_effect_of(device: &Device, absence: Option<Absence<'_>>, risk: &Risk<'_>) -> InEffect {
     InEffect {
         life_support: in_effect::life_support(device),
-        criticality: in_effect::criticality(device).map(Criticality::as_str),
+        criticality: in_effect::criticality(device),
         state: in_effect::state(device, absence),
-        urgency: risk.urgency().map(Urgency::as_str),
+        urgency: risk.urgency(),
     }
 }

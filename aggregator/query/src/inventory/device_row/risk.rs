@@ -2,13 +2,13 @@
 
 use wardmesh_domain::state::resources::weights::Factor;
 use wardmesh_inventory::local_time::iso_date;
-use wardmesh_model::inventory::device_row::{RiskReason, RiskView};
-use wardmesh_vulnerabilities::exposures::Gap;
+use wardmesh_model::inventory::device_row::{Assessment, RiskReason, RiskView};
+use wardmesh_vulnerabilities::exposures::{Checked, Gap};
 use wardmesh_vulnerabilities::risk::{Reason, Risk, level};
 
 pub fn risk_view(risk: &Risk<'_>) -> RiskView {
     let view = |Reason { factor, points, detail, display_detail }| RiskReason {
-        factor: factor.as_str(),
+        factor: factor,
         points,
         detail,
         display_detail,
@@ -22,7 +22,11 @@ pub fn risk_view(risk: &Risk<'_>) -> RiskView {
         reasons,
         end_of_life: risk.end_of_life(),
         support_ends: risk.support_ends.map(iso_date),
-        assessment: risk.checked.as_str(),
+        assessment: match risk.checked {
+            Checked::Fully => Assessment::Checked,
+            Checked::Partly(_) => Assessment::PartlyChecked,
+            Checked::Not(_) => Assessment::NotChecked,
+        },
         assessment_reason: risk.checked.gap().map(Gap::in_words),
         conflicts: risk.assessed.conflicts(),
     }

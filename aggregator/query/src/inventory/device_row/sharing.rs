@@ -9,8 +9,8 @@ use crate::view::View;
 pub fn address_sharing(view: &View<'_>, device: &Device) -> AddressSharing {
     let shared = view.use_of(device);
     AddressSharing {
-        kind: shared.as_ref().map_or(Use::Single, |shared| shared.kind).as_str(),
+        kind: shared.as_ref().map_or(Use::Single, |shared| shared.kind),
         use_suspected: shared.is_some_and(|shared| shared.standing == Standing::Suspected),
-        via: view.via(device).iter().map(ToString::to_string).collect(),
+        via: view.via(device).iter().copied().collect(),
     }
 }

@@ -12,7 +12,7 @@ use wardmesh_domain::state::inventory::annotations::{LabelRule, Values};
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::merging::Assembly;
 use wardmesh_domain::state::inventory::networks::{Network, NetworkChange};
-use wardmesh_domain::state::testkit::{Dice, Feed, Fleet, from_ip, says, site, tenant};
+use wardmesh_domain::state::testkit::{Dice, Feed, from_ip, says, site, tenant};
 use wardmesh_domain::state::vulnerabilities::advisories::{AdvisedProduct, Notice};
 use wardmesh_domain::state::vulnerabilities::device_dispositions::{Remedy, Treat};
 use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Target};

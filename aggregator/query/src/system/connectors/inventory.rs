@@ -190,7 +190,7 @@ impl Sync {
                 let Some(id) = row(imported.line).and_then(|device| device["id"].as_u64()) else {
                     continue;
                 };
-                match imported.device.as_ref().and_then(|device| device.parse().ok()) {
+                match imported.device {
                     Some(device) => _ = matched.insert(id, device),
                     None => plan.note_unmatched(id),
                 }

@@ -37,6 +37,8 @@ pub enum Relation {
     Undecided,
 }
 
+wardmesh_common::serialize_as_str!(Relation);
+
 impl Relation {
     pub const fn as_str(self) -> &'static str {
         match self {

@@ -1,6 +1,7 @@
 //! An event as the API shows it: where it came from, then the one JSON form of its contents.
 
 use wardmesh_common::event::json;
+use wardmesh_model::members::Time;
 use wardmesh_store::StoredEvent;
 
 use crate::query::format::hex;
@@ -40,7 +41,7 @@ struct Origin<'a> {
     lane: &'static str,
     seq: u64,
     position: u32,
-    received_at: String,
+    received_at: Time,
     index: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     community_id: Option<String>,

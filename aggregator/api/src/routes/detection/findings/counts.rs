@@ -1,7 +1,5 @@
 //! `GET /findings/counts`.
 
-use std::collections::BTreeMap;
-
 use wardmesh_model::choices::{FindingStatuses, Rules, Severities, Verdicts};
 use wardmesh_model::detection::findings::FindingCounts;
 

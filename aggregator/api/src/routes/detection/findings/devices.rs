@@ -1,6 +1,5 @@
 //! `GET /findings/{id}/devices`: every device of a finding.
 
-use wardmesh_detection::findings::Host;
 use wardmesh_domain::state::detection::finding_devices::Role;
 use wardmesh_model::detection::findings::FindingDevice;
 
@@ -42,7 +41,7 @@ async fn list(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
             |(key, ..)| key.clone(),
             |(_, id, device, member)| FindingDevice {
                 host: finding_host(state.attached_host(device)),
-                role: member.role.as_str(),
+                role: member.role,
                 part: ends.get(id).copied().unwrap_or(member.role.as_str()),
                 answered: member.answered,
                 detail: Some(member.detail.clone()).filter(|text| !text.is_empty()),

@@ -1,6 +1,6 @@
 //! A finding as the API shows it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use wardmesh_detection::findings::{Advice, Host, Step, began};
 use wardmesh_domain::correlate::catalogue;
@@ -19,10 +19,10 @@ use crate::routes::prelude::*;
 fn finding_parts(state: &Pinned<'_>, whole: &Finding) -> Vec<FindingPart> {
     let parts = state.first_parts(whole).into_iter().filter_map(|id| state.finding(id));
     let views = parts.map(|(part, _)| FindingPart {
-        id: part.id.to_string(),
+        id: part.id,
         display_title: state.display_title(&part),
-        severity: part.severity.as_str(),
-        status: state.status_of(&part).as_str(),
+        severity: part.severity,
+        status: state.status_of(&part),
         at: time(began(&part)),
     });
     views.collect()
@@ -53,10 +53,10 @@ pub(super) fn finding_view(
     let mut seen = BTreeSet::new();
     devices.retain(|id| seen.insert(*id));
     FindingView {
-        id: finding.id.to_string(),
+        id: finding.id,
         rule: finding.rule.clone(),
-        severity: finding.severity.as_str(),
-        status: state.status_of(finding).as_str(),
+        severity: finding.severity,
+        status: state.status_of(finding),
         suppression: state.suppression_of(finding).map(|one| one.number),
         title: facts.title,
         display_title: state.display_title(finding),
@@ -75,16 +75,16 @@ pub(super) fn finding_view(
         medical_reached: hosts(facts.medical_reached),
         truncated: facts.truncated,
         subject: finding.cause.subject.clone(),
-        sites: finding.sites.iter().map(ToString::to_string).collect(),
-        devices: devices.iter().map(ToString::to_string).collect(),
+        sites: finding.sites.iter().cloned().collect(),
+        devices: devices.iter().copied().collect(),
         count: finding.count,
         first_seen: time(finding.first_seen),
         last_seen: time(finding.last_seen),
         raised_at: time(finding.raised_at),
         changed_at: time(finding.changed_at),
-        linked: linked.iter().take(linked_max).map(ToString::to_string).collect(),
+        linked: linked.iter().take(linked_max).copied().collect(),
         linked_count: linked.len(),
-        evidence: finding.evidence.iter().map(|at| at.to_string()).collect(),
+        evidence: finding.evidence.iter().copied().collect(),
         detail: finding.detail.clone(),
         revision: finding.revision,
         assignee: given(&finding.assignee),

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use serde_json::Value;
 use wardmesh_common::time::span;
 use wardmesh_detection::indicators::{IndicatorList, Remarks};
 use wardmesh_domain::state::detection::hunts::{LIST_BYTES_MAX, Options};

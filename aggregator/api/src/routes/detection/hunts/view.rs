@@ -23,15 +23,15 @@ fn hit_view(state: &View<'_>, hunt: &Search, hit: &IndicatorHit) -> HitView {
     HitView {
         indicator: hit.indicator.clone(),
         kind: hit.kind(),
-        site: hit.site.to_string(),
+        site: hit.site.clone(),
         count: hit.count,
         first_seen: time(hit.period.from),
         last_seen: time(hit.period.to),
-        devices: hit.devices.iter().map(ToString::to_string).collect(),
-        dns_answer_only: answered.iter().map(ToString::to_string).collect(),
+        devices: hit.devices.iter().copied().collect(),
+        dns_answer_only: answered.iter().copied().collect(),
         more_devices: hit.has_more_devices,
         device_names: hosts.filter_map(|host| host.name.or(host.ip).or(host.mac)).collect(),
-        evidence: hit.period.evidence.to_string(),
+        evidence: hit.period.evidence,
     }
 }
 
@@ -69,7 +69,7 @@ pub(super) fn hunt_without_hits(state: &View<'_>, hunt: &Search) -> HuntView {
             .map(|line| indicator_of(line).to_owned())
             .collect(),
         indicator_count: hunt.indicator_count,
-        sites: hunt.options.sites.iter().map(ToString::to_string).collect(),
+        sites: hunt.options.sites.iter().cloned().collect(),
         lookup: hunt.options.is_lookup,
         expires: time_of(hunt.options.watch_until),
         since: time_of(hunt.options.since),

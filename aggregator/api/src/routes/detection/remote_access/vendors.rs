@@ -28,7 +28,7 @@ fn vendor_view(approval: &VendorApproval) -> VendorView {
     let Vendor { key, sources, windows, tools, classes, manufacturers } = approval.vendor.clone();
     VendorView {
         name: key.name,
-        site: key.site.map(|site| site.to_string()),
+        site: key.site,
         sources: sources.iter().map(ToString::to_string).collect(),
         windows,
         tools,

@@ -102,7 +102,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         };
         rows.extend((0_u8..).zip(sight.coverage()).map(|(number, one)| {
             let view = BehaviourCoverage {
-                site: site.id.to_string(),
+                site: site.id.clone(),
                 behaviour: one.behaviour,
                 rule: one.rule,
                 tactic: one.tactic,

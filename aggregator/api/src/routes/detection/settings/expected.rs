@@ -72,7 +72,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     };
     request.answer(&state, rows.into_iter(), key, |row| ExpectedBehaviour {
         id: row.number,
-        site: row.site.to_string(),
+        site: row.site.clone(),
         rule: row.rule.clone(),
         source: row.source.clone(),
         source_name: name(&row.source),

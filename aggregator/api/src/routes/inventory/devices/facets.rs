@@ -1,7 +1,5 @@
 //! `GET /devices/facets`: several independent counts in one pass over the search index.
 
-use std::collections::BTreeMap;
-
 use wardmesh_model::inventory::devices::facets::{DeviceFacet, DeviceFacetValue, DeviceFacets};
 use wardmesh_query::inventory::device_search::{Attribute, Breakdown};
 use wardmesh_store::rollups::DAY;

@@ -2,6 +2,7 @@
 
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_model::inventory::devices::history::ChangeView;
+use wardmesh_query::format::time;
 
 use super::find;
 use crate::query::view::Pinned;
@@ -32,7 +33,9 @@ async fn history(api: Api, Path(id): Path<String>, request: ListRequest) -> Repl
             changes.chunk_by(|one, other| one.at == other.at).flat_map(|same| (0_u128..).zip(same));
         let taken = paging.take(
             rows,
-            |(position, change)| (u128::from(!change.at.as_nanos()) << 64 | position).to_be_bytes(),
+            |(position, change)| {
+                (u128::from(!change.at.0.as_nanos()) << 64 | position).to_be_bytes()
+            },
             |(_, change)| *change,
         )?;
         Ok(fresh.list(asked, taken.items, paging.page(taken.last, None, None), fresh.meta(state)))
@@ -42,7 +45,7 @@ async fn history(api: Api, Path(id): Path<String>, request: ListRequest) -> Repl
 
 fn observed(device: &Device) -> Vec<ChangeView> {
     let changes = device.history().into_iter().map(|change| ChangeView {
-        at: change.at,
+        at: time(change.at),
         what: change.what.to_owned(),
         value: change.value.into_owned(),
         source: change.source.map(str::to_owned),
@@ -59,7 +62,7 @@ fn decided(state: &Pinned<'_>, device: &Device) -> Vec<ChangeView> {
     let ids: Vec<_> = ids.map(|id| id.to_string()).collect();
     let deeds = state.audit_entries(None).filter(|deed| ids.contains(&deed.about));
     let changes = deeds.map(|deed| ChangeView {
-        at: deed.at,
+        at: time(deed.at),
         what: deed.what.clone(),
         value: deed.detail.clone(),
         source: None,
@@ -75,7 +78,7 @@ fn found(state: &Pinned<'_>, device: &Device) -> Vec<ChangeView> {
     let findings =
         findings.filter_map(|finding| Some((state.involvement(&finding, device.id)?, finding)));
     let changes = findings.map(|(involvement, finding)| ChangeView {
-        at: finding.raised_at,
+        at: time(finding.raised_at),
         what: "finding".to_owned(),
         value: match involvement {
             "answered" => format!("Reached, and answered: {}", finding.title),

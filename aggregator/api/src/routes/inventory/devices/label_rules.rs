@@ -1,9 +1,6 @@
 //! `/label-rules`: labels, tags and fields for every device of a site, subnet, VLAN or class.
 
-use std::collections::BTreeMap;
-
 use ipnet::IpNet;
-use serde_json::Value;
 use wardmesh_domain::state::inventory::annotations::{LabelRule, Values};
 use wardmesh_inventory::annotations::tag;
 use wardmesh_model::inventory::devices::label_rules::RuleView;

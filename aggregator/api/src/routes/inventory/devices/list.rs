@@ -1,7 +1,5 @@
 //! `GET /devices` and `GET /devices/counts`.
 
-use std::collections::BTreeMap;
-
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_inventory::cmms::units::Units;
 use wardmesh_model::inventory::device_row::DeviceRow;

@@ -21,7 +21,7 @@ async fn all(api: Api, request: ListRequest) -> Reply {
     let state = api.view(&request.asked);
     let view = |list: &&Stored| EquipmentList {
         name: list.name.clone(),
-        site: list.site.as_ref().map(ToString::to_string),
+        site: list.site.clone(),
         entries: list.entries,
         matched: list.matched,
         changed_at: time(list.changed_at),

@@ -1,7 +1,5 @@
 //! Validates a device name or a class that a user typed.
 
-use std::collections::BTreeSet;
-
 use wardmesh_model::inventory::devices::lookup::DeviceClasses;
 use wardmesh_model::inventory::summary::NamedDevice;
 

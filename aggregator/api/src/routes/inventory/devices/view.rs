@@ -41,7 +41,7 @@ fn device_view(
         vendor: value(Field::Vendor),
         model: value(Field::Model),
         serial: value(Field::Serial),
-        category: device.category().map(|category| category.to_string()),
+        category: device.category(),
         os: device.os().map(str::to_owned),
         firmware: device.firmware().map(str::to_owned),
         confidence: confidence(device),
@@ -55,7 +55,7 @@ fn device_view(
         asset_tag: value(Field::AssetTag),
         lifecycle: device.lifecycle().to_owned(),
         identity: if seen { device.identity.kind() } else { "listed" },
-        sites: device.sites.iter().map(|presence| presence.site.to_string()).collect(),
+        sites: device.sites.iter().map(|presence| presence.site.clone()).collect(),
         macs: device.macs().map(|mac| mac.to_string()).collect(),
         ips: ips(device),
         vlans: vlans(device, network, around),
@@ -65,8 +65,8 @@ fn device_view(
         router: device.router,
         external: device.is_external(),
         first_seen: seen.then(|| time(device.first_seen)),
-        first_site: seen.then(|| device.first_site.to_string()),
-        first_sensor: seen.then(|| device.first_sensor.to_string()),
+        first_site: seen.then(|| device.first_site.clone()),
+        first_sensor: seen.then(|| device.first_sensor),
         last_seen: seen.then(|| time(device.last_seen)),
         known_at: seen.then(|| time(device.known_at)),
         time_suspect: device.time_suspect,
@@ -111,10 +111,10 @@ pub(super) fn device_detail(
         on_link: address.on_link,
     });
     let presence = device.sites.iter().map(|presence| PresenceView {
-        site: presence.site.to_string(),
+        site: presence.site.clone(),
         first_seen: time(presence.first_seen),
         last_seen: time(presence.last_seen),
-        sensors: presence.sensors.iter().map(ToString::to_string).collect(),
+        sensors: presence.sensors.iter().copied().collect(),
         events: presence.events,
         merged: presence.merged.into(),
         visits: presence
@@ -126,10 +126,10 @@ pub(super) fn device_detail(
                 broken: visit.broken,
             })
             .collect(),
-        evidence: presence.evidence.to_string(),
+        evidence: presence.evidence,
     });
     let services = device.services.iter().map(|service| ServiceView {
-        transport: service.transport.to_string(),
+        transport: service.transport,
         port: service.port,
         protocol: service.protocol.as_deref().map(str::to_owned),
         outside: service.outside,
@@ -149,7 +149,7 @@ pub(super) fn device_detail(
         addresses: addresses.collect(),
         presence: presence.filter(|_| equipment.unseen().is_none()).collect(),
         services: services.collect(),
-        parts: state.parts_of(device).iter().map(ToString::to_string).collect(),
+        parts: state.parts_of(device).iter().copied().collect(),
         network: network.map(|network| network.prefix.to_string()),
         network_name: network.map(|network| network.name.clone()).filter(|name| !name.is_empty()),
         zone: network.map(|network| network.zone.clone()).filter(|zone| !zone.is_empty()),
@@ -170,14 +170,14 @@ pub(super) fn all_evidence(device: &Device) -> Vec<EvidenceView> {
 
 fn evidence_view(device: &Device, known: &Evidence) -> EvidenceView {
     EvidenceView {
-        field: known.field.as_str(),
+        field: known.field,
         value: known.value.to_string(),
         source: known.source.as_str(),
         weight: known.weight,
         first_seen: time(known.first_seen),
         last_seen: time(known.last_seen),
         sightings: known.sightings,
-        sensor: (!known.source.is_given()).then(|| known.sensor.to_string()),
-        site: device.site_of(known.sensor).to_string(),
+        sensor: (!known.source.is_given()).then(|| known.sensor),
+        site: device.site_of(known.sensor).clone(),
     }
 }

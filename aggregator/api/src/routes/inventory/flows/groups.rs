@@ -144,7 +144,7 @@ async fn dependents(api: Api, Path(id): Path<String>, request: ListRequest) -> R
     let mut hosts = Hosts::new(&api, &asked.principal);
     let taken = ranked(&paging, placed, |(site, one)| DependentView {
         host: hosts.of(&one.end, None),
-        site: site.to_string(),
+        site: site.clone(),
         direction: direction(one.is_client),
         totals: totals_view(&one.services, &one.counts),
     })?;

@@ -1,6 +1,7 @@
 //! `GET /flows/pairs`: the hosts behind a cell of the matrix.
 
 use std::collections::{BTreeMap, HashMap};
+use wardmesh_common::id::SiteId;
 
 use wardmesh_inventory::flows::matrix::Axis;
 use wardmesh_inventory::flows::services::Services;
@@ -133,7 +134,7 @@ async fn answer(api: Api, request: ListRequest) -> Reply {
     let taken = ranked(&paging, all, |(site, pair)| PairView {
         client: hosts.of(&pair.ends[0], None),
         server: hosts.of(&pair.ends[1], pair.name.as_deref()),
-        site: site.to_string(),
+        site: SiteId::clone(site),
         answered: pair.is_answered,
         totals: totals_view(&pair.services, &pair.counts),
     })?;

@@ -31,7 +31,7 @@ impl<'a> Hosts<'a> {
         });
         let (name, class) = device.map(|device| (device.name, device.class)).unzip();
         HostView {
-            id: end.device.map(|id| id.to_string()),
+            id: end.device,
             name: public_name.map(str::to_owned).or(name).unwrap_or_else(|| end.ip.to_string()),
             ip: end.ip.to_string(),
             class: class.flatten(),
@@ -58,7 +58,7 @@ pub(super) fn flow_view(
     FlowView {
         from: time(group.from),
         device: device.id.clone(),
-        site: group.site.to_string(),
+        site: group.site.clone(),
         peer: Some(peer.ip.clone()),
         peer_name: (peer.name != peer.ip).then(|| peer.name.clone()),
         external: peer.external,

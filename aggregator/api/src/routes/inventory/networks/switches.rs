@@ -51,7 +51,7 @@ fn all(state: &crate::query::view::View<'_>) -> BTreeMap<String, SwitchView> {
             [poll.name.as_str(), poll.name.split('.').next().unwrap_or_default(), &poll.address]
                 .map(|name| (&poll.site, name.to_lowercase()));
         let view = SwitchView {
-            site: poll.site.to_string(),
+            site: poll.site.clone(),
             name: if poll.name.is_empty() { &poll.address } else { &poll.name }.clone(),
             address: Some(poll.address.clone()),
             location: names.iter().find_map(|name| locations.get(name)).map(ToString::to_string),
@@ -66,10 +66,13 @@ fn all(state: &crate::query::view::View<'_>) -> BTreeMap<String, SwitchView> {
         (
             format!("{site} {name}"),
             SwitchView {
-                site: site.to_string(),
+                site: site.clone(),
                 name,
+                address: None,
                 location: Some(location.clone()),
-                ..SwitchView::default()
+                polled_at: None,
+                stations: None,
+                fault: None,
             },
         )
     }));

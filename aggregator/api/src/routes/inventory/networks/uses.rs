@@ -19,12 +19,12 @@ operations! {
 
 fn use_view(entry: &Entry) -> UseView {
     UseView {
-        site: entry.site.to_string(),
+        site: entry.site.clone(),
         address: entry.address.to_string(),
-        kind: entry.kind.as_str(),
-        standing: entry.standing.as_str(),
+        kind: entry.kind,
+        standing: entry.standing,
         evidence: entry.evidence.iter().map(|sign| sign.text()).collect(),
-        device: entry.device.as_ref().map(|device| device.id.to_string()),
+        device: entry.device.as_ref().map(|device| device.id),
         device_name: entry.device.as_ref().map(|device| device.name.clone()),
     }
 }

@@ -110,7 +110,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
             last_seen: time(last_seen),
             state,
             reason,
-            signal: signal.map(Signal::as_str),
+            signal: signal,
             since: time(calendar.start(0)),
             totals,
             week: DAYS.into_iter().zip(week.chunks(24)).map(weekday).collect(),

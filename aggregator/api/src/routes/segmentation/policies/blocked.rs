@@ -26,10 +26,10 @@ fn blocked_calls(group: &Group<'_>, history: &History<'_>) -> BlockedCalls {
     let peers = group.peers(history);
     BlockedCalls {
         id: key.id(),
-        site: history.site.id.to_string(),
-        verdict: key.verdict.as_str(),
+        site: history.site.id.clone(),
+        verdict: key.verdict,
         reason: group.reason,
-        direction: key.direction.to_string(),
+        direction: key.direction,
         service: key.service.to_string(),
         network: key.network.to_string(),
         network_name: history.site.network_name(key.network),

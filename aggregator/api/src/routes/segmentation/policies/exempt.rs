@@ -1,6 +1,6 @@
 //! `/sites/{id}/do-not-block`: hosts that every policy allows.
 
-use wardmesh_domain::state::resources::segmentation::{Exemption, Prefix};
+use wardmesh_domain::state::resources::segmentation::Exemption;
 use wardmesh_model::segmentation::policies::exempt::{ChangeDoNotBlock, DoNotBlock};
 
 use crate::routes::prelude::*;
@@ -12,7 +12,7 @@ operations! {
 
 fn do_not_block(state: &View<'_>, site: &SiteId) -> DoNotBlock {
     DoNotBlock {
-        site: site.to_string(),
+        site: site.clone(),
         addresses: state.do_not_block(site).iter().map(ToString::to_string).collect(),
     }
 }

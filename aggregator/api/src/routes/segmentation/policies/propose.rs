@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use wardmesh_domain::state::resources::segmentation::{Definition, Ports, Prefix};
+use wardmesh_domain::state::resources::segmentation::Definition;
 use wardmesh_inventory::classify::Knowledge;
 use wardmesh_model::segmentation::policies::PolicyView;
 use wardmesh_model::segmentation::policies::propose::{LearnPolicy, NewPatch};

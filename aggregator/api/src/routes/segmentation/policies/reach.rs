@@ -7,8 +7,6 @@ use wardmesh_segmentation::picture::Group;
 use wardmesh_segmentation::reach::{Cell, Reach, Row, Subject};
 use wardmesh_segmentation::site::Site;
 
-use crate::routes::prelude::*;
-
 fn texts(items: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
     items.into_iter().map(|one| one.to_string()).collect()
 }
@@ -35,9 +33,9 @@ fn reach_row(reach: &Reach, row: &Row, site: &Site) -> ReachRow {
 
 pub(super) fn reach_table(reach: &Reach, site: &Site) -> ReachTable {
     let columns = reach.columns.iter().map(|column| ReachColumn {
-        direction: column.direction.to_string(),
-        family: column.family.to_string(),
-        kind: column.kind.as_str(),
+        direction: column.direction,
+        family: column.family,
+        kind: column.kind,
         services: texts(&column.services),
     });
     let rows = reach.rows.iter().map(|row| reach_row(reach, row, site));

@@ -1,6 +1,5 @@
 //! Drafts that respond to a finding: a block of its offenders, or a revision that allows its traffic.
 
-use std::net::IpAddr;
 use std::time::Duration;
 
 use wardmesh_common::id::SiteId;

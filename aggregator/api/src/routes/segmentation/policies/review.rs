@@ -1,6 +1,5 @@
 //! The facts for an approval at one site: needs, questions, warnings and the reach table.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use wardmesh_model::segmentation::policies::review::{
@@ -45,7 +44,7 @@ pub(super) fn review_view(
         need: &one.need.name,
         question: &one.need.question,
         source: &one.need.source,
-        status: one.status.as_str(),
+        status: one.status,
         hosts: one.hosts.iter().map(ToString::to_string).chain(one.elsewhere.clone()).collect(),
     });
     let networks = review.networks.iter().map(|(prefix, hosts)| CareNetwork {
@@ -103,12 +102,11 @@ async fn get(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
         let answered = simulated.blocked.iter().filter(|(one, _)| one.answered);
         let groups =
             reach.into_iter().flat_map(|one| picture::groups(one, history, scope.as_deref()));
-        let named =
-            |id: &DeviceId| ReviewedDevice { id: id.to_string(), name: history.site.name(*id) };
+        let named = |id: &DeviceId| ReviewedDevice { id: *id, name: history.site.name(*id) };
         let mut subjects = Vec::from_iter(history.subjects.iter().map(named));
         subjects.sort_by(|one, other| one.name.cmp(&other.name));
         Ok(SiteReview {
-            site: id.to_string(),
+            site: id.clone(),
             revision: revision.number,
             simulated: recorded.is_some(),
             devices: history.subjects.len(),

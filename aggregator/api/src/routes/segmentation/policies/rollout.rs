@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use wardmesh_domain::state::resources::segmentation::Prefix;
 use wardmesh_model::segmentation::policies::PolicyView;
 use wardmesh_model::segmentation::policies::rollout::{
     ApprovePolicy, ConfirmPolicy, WithdrawPolicy,
@@ -105,7 +104,7 @@ async fn confirm(
     let latest = api.policy(&asked, &name, None)?;
     let mut view = whole_policy(&api.view(&asked), &latest);
     if let Some(own) =
-        view.sites.iter_mut().find(|one| one.site == site && !not_mitigated.is_empty())
+        view.sites.iter_mut().find(|one| one.site.as_str() == site && !not_mitigated.is_empty())
     {
         own.not_mitigated = not_mitigated;
     }

@@ -1,10 +1,8 @@
 //! Simulates a policy on recorded traffic, and records the result for approval.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use wardmesh_domain::state::resources::segmentation::{Entry, Peer, Prefix, Revision};
-use wardmesh_inventory::summary::DeviceSummary;
+use wardmesh_domain::state::resources::segmentation::{Entry, Revision};
 use wardmesh_model::segmentation::policies::simulate::{
     BlockedFlow, ForecastRisk, ForecastView, LevelEffect, PolicySimulation, SimulatePolicy,
     SiteSimulation,
@@ -57,7 +55,7 @@ fn policy_simulation(
 
 fn level_effect(one: &Comparison) -> LevelEffect {
     LevelEffect {
-        level: one.level.as_str(),
+        level: one.level,
         hosts_before: one.hosts_before,
         hosts_after: one.hosts_after,
         blocked: one.blocked,
@@ -69,10 +67,10 @@ fn level_effect(one: &Comparison) -> LevelEffect {
 fn blocked_flow(site: &Site, one: &Conversation, entry: &Entry) -> BlockedFlow {
     let peer = one.peer.device.and_then(|id| site.summary(id)).map(|peer| peer.name);
     BlockedFlow {
-        site: site.id.to_string(),
+        site: site.id.clone(),
         device: site.summary(one.device).map(named_device),
         address: one.address.to_string(),
-        direction: one.direction.to_string(),
+        direction: one.direction,
         peer: one.peer.ip.to_string(),
         peer_name: peer.or_else(|| one.totals.names.first().map(ToString::to_string)),
         protocol: one.protocol.to_string(),
@@ -93,7 +91,7 @@ fn site_simulation(outcome: &Outcome<'_>, has_table: bool) -> SiteSimulation {
     let risks =
         risks.map(|risk| ForecastRisk { kind: risk.name(), text: risk.text(&history.site.id) });
     SiteSimulation {
-        site: history.site.id.to_string(),
+        site: history.site.id.clone(),
         devices: history.subjects.len(),
         flows: simulation.flows,
         blocked: (simulation.flows > 0).then_some(simulation.blocked),

@@ -82,7 +82,7 @@ fn rollout_view(state: &View<'_>, rollout: &Rollout, policy: &Revision) -> Rollo
         _ => "outdated",
     };
     RolloutView {
-        site: rollout.site.to_string(),
+        site: rollout.site.clone(),
         status,
         simulated_revision: rollout.simulation.revision,
         simulated_flows: rollout.simulation.flows,
@@ -169,12 +169,12 @@ pub(super) fn summary_policy(state: &View<'_>, policy: &Revision) -> PolicyView 
         at: time(policy.at),
         review_due: time(review_due(policy)),
         kind: target.kind(),
-        level: target.is_policy().then(|| Level::of(definition).as_str()),
+        level: target.is_policy().then(|| Level::of(definition)),
         revision: policy.number,
         origin: origin.clone(),
         draft: definition.draft,
         advisory: target.advisory.clone(),
-        finding: target.finding.map(|id| id.to_string()),
+        finding: target.finding,
         expires: time_of(target.expires),
         devices: (!target.is_policy()).then(|| target.devices.values().map(Vec::len).sum()),
         not_covered: target.not_covered.clone(),

@@ -1,7 +1,5 @@
 //! A sensor as the API shows it.
 
-use std::collections::BTreeMap;
-
 use wardmesh_common::doctor::mirror::MirrorFault;
 use wardmesh_domain::state::receipt::Watermark;
 use wardmesh_domain::state::sensing::sensors::{Fork, Seen, Sensor};
@@ -15,8 +13,8 @@ use crate::routes::prelude::*;
 
 pub(super) fn sensor_view(view: &View<'_>, sensor: &Sensor, now: Now) -> SensorView {
     SensorView {
-        id: sensor.id.to_string(),
-        site: sensor.site.to_string(),
+        id: sensor.id,
+        site: sensor.site.clone(),
         name: sensor.name.clone(),
         state: now.state_of(sensor),
         version: sensor.version.clone(),
@@ -48,7 +46,7 @@ pub(super) fn sensor_view(view: &View<'_>, sensor: &Sensor, now: Now) -> SensorV
 
 fn mirror_fault_view(fault: MirrorFault) -> MirrorFaultView {
     MirrorFaultView {
-        kind: fault.kind.as_str(),
+        kind: fault.kind,
         network: Some(fault.network).filter(|network| !network.is_empty()),
         hosts: fault.hosts.iter().map(ToString::to_string).collect(),
         host_count: fault.host_count,
@@ -75,14 +73,14 @@ fn fork_view(fork: &Fork) -> ForkView {
         first_at: time(fork.first_at),
         last_at: time(fork.last_at),
         count: fork.count,
-        evidence: fork.evidence.map(|at| at.to_string()),
+        evidence: fork.evidence,
     }
 }
 
 pub(super) fn watermark_view(mark: &Watermark) -> WatermarkView {
     WatermarkView {
         epoch: hex(mark.epoch),
-        lane: mark.lane.as_str(),
+        lane: mark.lane,
         contiguous_seq: mark.seq,
         count: mark.events,
         chain: hex(mark.chains.last().copied().unwrap_or_default()),

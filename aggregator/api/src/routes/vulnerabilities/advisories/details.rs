@@ -86,13 +86,5 @@ pub(in crate::routes) fn advised_view(
     let AdvisedProduct { vendor, name, versions, understood } = product.clone();
     let cves = details.vulnerabilities.iter().filter_map(|at| advised.cve(*at)).cloned().collect();
     let part_of = details.host.as_ref().map(|host| host.name.clone());
-    AdvisedView {
-        vendor,
-        name,
-        versions,
-        understood,
-        status: details.status.as_str(),
-        cves,
-        part_of,
-    }
+    AdvisedView { vendor, name, versions, understood, status: details.status, cves, part_of }
 }

@@ -1,13 +1,10 @@
 //! `GET /exposures/matrix`: each advisory with its matching devices at each site.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 
 use wardmesh_domain::documents::Deadlines;
 use wardmesh_model::vulnerabilities::exposures::{GroupView, MatrixRow, SiteCounts};
-use wardmesh_vulnerabilities::exposures::{
-    Counts, Lead, Selection, Standing, Survey, Tally, Urgency,
-};
+use wardmesh_vulnerabilities::exposures::{Counts, Lead, Selection, Standing, Survey, Tally};
 
 use crate::http::choices::Groupings;
 use crate::query::format::{cvss, severity};
@@ -41,7 +38,7 @@ fn row(survey: &Survey, lead: &Lead, deadlines: Deadlines) -> Option<MatrixRow> 
         title: known.notice.title.clone(),
         known_exploited: known.exploited.clone(),
         score: lead.rank.score(),
-        urgency: lead.urgency.map(Urgency::as_str),
+        urgency: lead.urgency,
         act_within_days: lead.urgency.map(|urgency| urgency.days(deadlines)),
         sites: counts(&tally),
         cvss: highest.map(cvss),

@@ -33,7 +33,7 @@ fn disposition_scope(
         vendor,
         model: name,
         firmware,
-        site: site.map(ToString::to_string),
+        site: site.cloned(),
         devices,
     }
 }

@@ -27,14 +27,14 @@ fn software_view(
     let is_listed =
         software.kind == Kind::OperatingSystem && software.installed.source == Source::INVENTORY;
     SoftwareView {
-        kind: software.kind.as_str(),
+        kind: software.kind,
         name: software.installed.name.clone(),
         vendor: software.vendors.first().cloned(),
         version: software.installed.versions.first().cloned(),
         source: software.installed.source.as_str(),
         as_of: listed_on.filter(|_| is_listed).map(iso_date),
         conflict: claim_view(software),
-        not_checked: gap.map(Gap::as_str),
+        not_checked: gap,
         coverage: gap.map_or("checked", Gap::in_words),
     }
 }

@@ -9,7 +9,7 @@ use wardmesh_model::vulnerabilities::exposures::{
     ExposureView, GroupView, InstalledView, PriorityView, TermView, TreatmentView,
 };
 use wardmesh_vulnerabilities::exposures::{
-    Assessed, Match, Priority, Rated, SOFTWARE_PREFIX, Selection, Term, Urgency,
+    Assessed, Match, Priority, Rated, SOFTWARE_PREFIX, Selection, Term,
 };
 
 use crate::query::format::cvss;
@@ -111,13 +111,13 @@ pub(super) fn exposure_view(
         likelihood,
         remedy,
         fixed_version,
-        state: exposure.standing.as_str(),
+        state: exposure.standing,
         reason: match assessed.is_reopened(exposure) {
             true => format!("{reason}; this was seen after a fix was recorded"),
             false => reason,
         },
         priority: priority_view(assessed.priority(exposure)),
-        urgency: urgency.map(Urgency::as_str),
+        urgency: urgency,
         act_within_days: urgency.map(|urgency| urgency.days(deadlines)),
         installed: InstalledView {
             name: installed.name,

@@ -48,12 +48,12 @@ async fn list(api: Api, request: ListRequest) -> Reply {
         rows.extend(Relation::all(&link).map(|(relation, product)| LinkView {
             vendor: link.vendor.clone(),
             model: link.model.clone(),
-            relation: relation.as_str(),
+            relation: relation,
             product: product.clone(),
         }));
     }
     let key = |one: &LinkView| {
-        [&*one.vendor, &one.model, one.relation, &one.product].join("\0").into_bytes()
+        [&*one.vendor, &one.model, one.relation.as_str(), &one.product].join("\0").into_bytes()
     };
     rows.sort_by_cached_key(key);
     request.answer(&view, rows.into_iter(), key, Clone::clone)

@@ -109,12 +109,12 @@ async fn compare(api: Api, asked: Asked) -> Reply {
             .to_owned(),
             peer: need.peer.clone(),
             external: need.is_external,
-            sites: used.sites.iter().map(ToString::to_string).collect(),
+            sites: used.sites.iter().cloned().collect(),
             versions: counts(&used.units),
             policies: policies
                 .map(|(policy, site, deployed, rules)| PolicyOutcome {
                     policy: policy.clone(),
-                    site: site.to_string(),
+                    site: site.clone(),
                     deployed: *deployed,
                     outcome: outcome(rules, need, used),
                 })

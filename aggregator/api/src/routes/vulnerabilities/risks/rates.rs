@@ -18,7 +18,7 @@ fn site_change(row: &SiteRates) -> Option<SiteChange> {
         Some((new? - old?).round() as i64)
     };
     Some(SiteChange {
-        site: row.site.to_string(),
+        site: row.site.clone(),
         since: time(*since),
         until: time(*until),
         without_model: points(|one| (one.without_model, one.medical)),
@@ -39,5 +39,5 @@ fn site_change(row: &SiteRates) -> Option<SiteChange> {
 async fn list(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
     let changes = view.rows::<SiteRates>().filter_map(site_change);
-    request.answer(&view, changes, |one| one.site.clone().into_bytes(), |one| one.clone())
+    request.answer(&view, changes, |one| one.site.as_str().as_bytes().to_vec(), |one| one.clone())
 }

@@ -9,8 +9,8 @@ use wardmesh_inventory::summary::DeviceSummary;
 use wardmesh_model::vulnerabilities::risks::{DeviceRemedy, RankedAction, RankedDevice};
 use wardmesh_query::inventory::device_row::in_effect::in_effect_of;
 use wardmesh_query::inventory::device_search::Action;
-use wardmesh_vulnerabilities::exposures::{Catalogue, Urgency};
-use wardmesh_vulnerabilities::risk::{Kind, Remedy, Risk};
+use wardmesh_vulnerabilities::exposures::Catalogue;
+use wardmesh_vulnerabilities::risk::{Remedy, Risk};
 
 use crate::query::inventory::device_row::risk::risk_view;
 use crate::routes::prelude::*;
@@ -26,7 +26,7 @@ pub(super) fn ranked_device<'a>(
     let steps = risk.steps();
     let remedies = || steps.iter().map(|step| &step.remedy);
     RankedDevice {
-        id: seen.then(|| id.to_string()),
+        id: seen.then(|| id),
         equipment: risk.assessed.equipment.reference(),
         name,
         seen,
@@ -74,7 +74,7 @@ pub(super) fn ranked_action(
         display_title: remedy.display_title(),
         reduction: (action.reduction + 5) / 10,
         max_risk: action.tally.max_score,
-        urgency: action.urgency.map(Urgency::as_str),
+        urgency: action.urgency,
         act_within_days: action.urgency.map(|urgency| urgency.days(deadlines)),
         advisories: action.advisory_ids(catalogue),
         stays_open: stays_open.map(|advised| advised.notice.id.clone()).collect(),

@@ -82,7 +82,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
                 name,
                 class,
                 location: location.map(str::to_owned),
-                sites: device.sites.iter().map(|presence| presence.site.to_string()).collect(),
+                sites: device.sites.iter().map(|presence| presence.site.clone()).collect(),
                 new: device.first_seen >= week_start,
                 retired: risk.assessed.is_retired,
                 risk: risk_view(risk),
@@ -93,7 +93,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
     });
     let mut states = states.await?;
     let rows = taken.items.iter().map(|(direction, id)| FigureChange {
-        id: id.to_string(),
+        id: *id,
         change: match direction {
             Move::Added => "added",
             Move::Removed => "removed",

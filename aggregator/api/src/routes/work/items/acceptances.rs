@@ -45,9 +45,9 @@ async fn list(api: Api, request: ListRequest) -> Reply {
                     "mitigated"
                 },
                 scope: one.scope,
-                device: (one.scope == "device").then(|| treat.device.to_string()),
+                device: (one.scope == "device").then(|| treat.device),
                 name: one.name.clone(),
-                sites: one.sites.iter().map(ToString::to_string).collect(),
+                sites: one.sites.iter().cloned().collect(),
                 reason: one.treatment.reason.clone(),
                 by: one.treatment.by.clone(),
                 at: time(one.treatment.at),

@@ -75,12 +75,17 @@ async fn list(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
                 seen: unit.is_seen,
                 name: unit.name.clone(),
                 site: unit.site.as_ref().map(ToString::to_string),
-                state: unit.progress.as_str(),
+                state: unit.progress,
                 reason: given(&unit.reason),
                 by: given(&unit.by),
                 at: time(unit.at),
                 firmware: given(&unit.version),
-                ..UnitView::default()
+                serial: None,
+                asset_tag: None,
+                location: None,
+                attachment: None,
+                last_seen: None,
+                idle: Vec::new(),
             };
             let own = listed.get(unit.device).filter(|one| {
                 listed.current_id(unit.device) == unit.device && asked.principal.sees_unit(one)
