@@ -53,14 +53,14 @@ async fn part(Path(name): Path<String>) -> Result<Response, Problem> {
 }
 
 /// Get the OpenAPI 3.1 document
-#[describe(tag = "documentation", operation_id = "description",
+#[describe(tag = "documentation",
     responses((status = 200, body = Object)))]
 async fn description() -> Response {
     ([(header::CONTENT_TYPE, "application/json")], super::openapi::DOCUMENT).into_response()
 }
 
 /// Get the documentation of an error code
-#[describe(tag = "documentation", operation_id = "error_page",
+#[describe(tag = "documentation",
     params(("code" = String, Path, description = "The `code` of an error response.")),
     responses((status = 200, body = String, content_type = "text/html"),
         (status = 404, body = ProblemBody, content_type = "application/problem+json")))]

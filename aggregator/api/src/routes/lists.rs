@@ -16,23 +16,23 @@ use crate::routes::detection::findings::view::finding_view_for;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/lists" => fields: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/lists/devices" => devices: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/lists/findings" => findings: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/lists/connections" => connections: SEE, Sites, Scan, Seconds, List, Bearer;
-    GET "/api/v1/lists/exposures" => exposures: SEE, Sites, Scan, Seconds, List, Bearer;
-    GET "/api/v1/lists/work-units" => work_units: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/lists/people" => people: AUDIT, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/lists/detection-rules" => detection_rules: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/lists/policy-rules" => policy_rules: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/lists" => list_lists: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/lists/devices" => query_devices: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/lists/findings" => query_findings: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/lists/connections" => query_connections: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/lists/exposures" => query_exposures: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/lists/work-units" => query_work_units: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/lists/people" => query_people: AUDIT, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/lists/detection-rules" => query_detection_rules: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/lists/policy-rules" => query_policy_rules: SEE, Sites, Scan, Seconds, List, Bearer;
 }
 
 /// The parts that a row's finding names in `linked`.
 const LINKED_MAX: usize = 64;
 
 /// List the kinds of rows with their fields
-#[describe(tag = "lists", operation_id = "list_lists", params(PageParameters, ReadParameters), responses((status = 200, body = List<ListKind>)))]
-async fn fields(api: Api, request: ListRequest) -> Reply {
+#[describe(tag = "lists", params(PageParameters, ReadParameters), responses((status = 200, body = List<ListKind>)))]
+async fn list_lists(api: Api, request: ListRequest) -> Reply {
     let all = (0_u8..).zip(Listing::ALL.iter().copied().filter_map(schema));
     request.answer(
         &api.view(&request.asked),
@@ -79,60 +79,60 @@ struct ListParameters {
 }
 
 /// Filter, sort and group devices
-#[describe(tag = "lists", operation_id = "query_devices",
+#[describe(tag = "lists",
     params(ListParameters, PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
-async fn devices(api: Api, request: ListRequest) -> Reply {
+async fn query_devices(api: Api, request: ListRequest) -> Reply {
     answer(api, request, Listing::Devices).await
 }
 
 /// Filter, sort and group findings
-#[describe(tag = "lists", operation_id = "query_findings",
+#[describe(tag = "lists",
     params(ListParameters, ("nested" = Option<bool>, Query, description = "Add each finding's record. Without `group`, also leave out the parts of a selected campaign or incident."),
         PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
-async fn findings(api: Api, request: ListRequest) -> Reply {
+async fn query_findings(api: Api, request: ListRequest) -> Reply {
     answer(api, request, Listing::Findings).await
 }
 
 /// Filter, sort and group connections
-#[describe(tag = "lists", operation_id = "query_connections",
+#[describe(tag = "lists",
     params(ListParameters, PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
-async fn connections(api: Api, request: ListRequest) -> Reply {
+async fn query_connections(api: Api, request: ListRequest) -> Reply {
     answer(api, request, Listing::Connections).await
 }
 
 /// Filter, sort and group exposures
-#[describe(tag = "lists", operation_id = "query_exposures",
+#[describe(tag = "lists",
     params(ListParameters, PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
-async fn exposures(api: Api, request: ListRequest) -> Reply {
+async fn query_exposures(api: Api, request: ListRequest) -> Reply {
     answer(api, request, Listing::Exposures).await
 }
 
 /// Filter, sort and group the devices of work items
-#[describe(tag = "lists", operation_id = "query_work_units",
+#[describe(tag = "lists",
     params(ListParameters, ("nested" = Option<bool>, Query, description = "List one row for each work item."),
         PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
-async fn work_units(api: Api, request: ListRequest) -> Reply {
+async fn query_work_units(api: Api, request: ListRequest) -> Reply {
     answer(api, request, Listing::WorkUnits).await
 }
 
 /// Filter, sort and group people
-#[describe(tag = "lists", operation_id = "query_people",
+#[describe(tag = "lists",
     params(ListParameters, PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
-async fn people(api: Api, request: ListRequest) -> Reply {
+async fn query_people(api: Api, request: ListRequest) -> Reply {
     answer(api, request, Listing::People).await
 }
 
 /// Filter, sort and group detection rules
-#[describe(tag = "lists", operation_id = "query_detection_rules",
+#[describe(tag = "lists",
     params(ListParameters, PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
-async fn detection_rules(api: Api, request: ListRequest) -> Reply {
+async fn query_detection_rules(api: Api, request: ListRequest) -> Reply {
     answer(api, request, Listing::DetectionRules).await
 }
 
 /// Filter, sort and group policy rules
-#[describe(tag = "lists", operation_id = "query_policy_rules",
+#[describe(tag = "lists",
     params(ListParameters, PageParameters, ReadParameters), responses((status = 200, body = ListPage)))]
-async fn policy_rules(api: Api, request: ListRequest) -> Reply {
+async fn query_policy_rules(api: Api, request: ListRequest) -> Reply {
     answer(api, request, Listing::PolicyRules).await
 }
 

@@ -30,12 +30,12 @@ const PROVIDER_TTL: (&str, &str) = ("24h", "24h");
 const RENEWAL_LIFETIME: Duration = Duration::from_mins(15);
 
 operations! {
-    GET "/api/v1/account" => show: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/account" => get_account: KNOWN, Sites, Page, Seconds, Never, Bearer;
     POST "/api/v1/account/password" => change_password: KNOWN, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/account/renewal" => renew: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/account/renewal" => renew_account: KNOWN, Sites, Page, Seconds, Never, Bearer;
     POST "/api/v1/account/sign-in" => sign_in: ANYONE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/account/tokens" => create_token: KNOWN, Sites, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/account/tokens/{id}" => revoke_token: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/account/tokens" => create_personal_token: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/account/tokens/{id}" => revoke_personal_token: KNOWN, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn personal_tokens<'a>(view: &'a View<'_>, id: &'a str) -> impl Iterator<Item = &'a Credential> {
@@ -73,9 +73,9 @@ async fn confirm(
 }
 
 /// Get the caller's own account and personal tokens
-#[describe(tag = "access", operation_id = "get_account",
+#[describe(tag = "access",
     params(ReadParameters), responses((status = 200, body = AccountView)))]
-async fn show(api: Api, asked: Asked) -> Reply {
+async fn get_account(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let (view, id) = (api.view(&asked), &asked.principal.name);
     let person = view.person(id).ok_or_else(|| Problem::no_such("person", id))?;
@@ -92,7 +92,7 @@ async fn show(api: Api, asked: Asked) -> Reply {
 /// Change the caller's password
 ///
 /// Ends all of the caller's sessions and personal tokens.
-#[describe(tag = "access", operation_id = "change_password",
+#[describe(tag = "access",
     request_body = PasswordChange, responses((status = 204, description = "The password is changed.")))]
 async fn change_password(api: Api, asked: Asked, Body(change): Body<PasswordChange>) -> Reply {
     // A refused password must not cost a code.
@@ -106,9 +106,14 @@ async fn change_password(api: Api, asked: Asked, Body(change): Body<PasswordChan
 /// Get a link that replaces the caller's second factor
 ///
 /// The current password, authenticator and recovery codes work until the link is used.
-#[describe(tag = "access", operation_id = "renew_account",
+#[describe(tag = "access",
     request_body = Factors, responses((status = 201, body = InvitationView)))]
-async fn renew(api: Api, asked: Asked, headers: HeaderMap, Body(factors): Body<Factors>) -> Reply {
+async fn renew_account(
+    api: Api,
+    asked: Asked,
+    headers: HeaderMap,
+    Body(factors): Body<Factors>,
+) -> Reply {
     session_person(&api, &asked)?;
     let user = confirm(&api, &asked, factors.password, factors.code).await?;
     let detail = "began to replace the second factor".to_owned();
@@ -147,7 +152,7 @@ fn token_expiry(
 }
 
 /// Sign in with a local account, and get a personal token
-#[describe(tag = "access", operation_id = "sign_in",
+#[describe(tag = "access",
     request_body = SignIn, responses((status = 201, body = CredentialCreated)))]
 async fn sign_in(api: Api, _: Asked, AnonymousBody(from, body): AnonymousBody<SignIn>) -> Reply {
     let SignIn { address, password, code, tenant, ttl, client_mark } = body;
@@ -165,9 +170,9 @@ async fn sign_in(api: Api, _: Asked, AnonymousBody(from, body): AnonymousBody<Si
 /// Create a personal token
 ///
 /// It acts as the caller, and ends with the caller's access. The secret appears only in this response.
-#[describe(tag = "access", operation_id = "create_personal_token",
+#[describe(tag = "access",
     request_body = NewPersonalToken, responses((status = 201, body = CredentialCreated)))]
-async fn create_token(api: Api, asked: Asked, Body(new): Body<NewPersonalToken>) -> Reply {
+async fn create_personal_token(api: Api, asked: Asked, Body(new): Body<NewPersonalToken>) -> Reply {
     session_person(&api, &asked)?;
     let mut user = asked.principal.clone();
     user.roles.retain(|role| new.role.as_ref().is_none_or(|wanted| role.as_str() == wanted));
@@ -180,10 +185,10 @@ async fn create_token(api: Api, asked: Asked, Body(new): Body<NewPersonalToken>)
 }
 
 /// Revoke one of the caller's personal tokens
-#[describe(tag = "access", operation_id = "revoke_personal_token",
+#[describe(tag = "access",
     params(("id" = String, Path, description = "Credential ID.")),
     responses((status = 204, description = "The token is revoked.")))]
-async fn revoke_token(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn revoke_personal_token(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let number = personal_tokens(&api.view(&asked), &asked.principal.name)
         .find(|one| token_id(&one.grant) == id)

@@ -15,7 +15,7 @@ use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/audit" => list: AUDIT, Tenant, Page, Seconds, List, Bearer;
+    GET "/api/v1/audit" => list_audit_entries: AUDIT, Tenant, Page, Seconds, List, Bearer;
 }
 
 /// The permission to read the log.
@@ -65,13 +65,13 @@ pub(crate) fn unreadable(cause: &std::io::Error) -> Problem {
 /// List audit log entries
 ///
 /// Returns changes and denied requests, newest first. They are kept for `retention.audit_days`, by default six years.
-#[describe(tag = "audit", operation_id = "list_audit_entries",
+#[describe(tag = "audit",
     params(("about" = Option<Vec<String>>, Query, description = "Filter by target resource ID."),
         ("by" = Option<Vec<String>>, Query, description = "Filter by actor."),
         ("what" = Option<Vec<String>>, Query, description = "Filter by action, such as `denied`."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<DeedView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_audit_entries(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let node = api.clone();
     api.read_pinned(asked, move |state, asked| {

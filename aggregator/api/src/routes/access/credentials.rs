@@ -28,13 +28,13 @@ const TTL_DAYS_MAX: u64 = 3_660;
 
 operations! {
     GET "/api/v1/whoami" => whoami: KNOWN, Sites, Page, Seconds, Never, Bearer;
-    GET "/api/v1/credentials" => list: RULE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/credentials" => create: RULE, Sites, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/credentials/{id}" => revoke: RULE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/credentials" => list_credentials: RULE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/credentials" => create_credential: RULE, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/credentials/{id}" => revoke_credential: RULE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Get the caller's identity, roles and scope
-#[describe(tag = "access", operation_id = "whoami",
+#[describe(tag = "access",
     params(ReadParameters),
     responses((status = 200, body = WhoAmI)))]
 async fn whoami(api: Api, asked: Asked) -> Reply {
@@ -80,10 +80,10 @@ pub(super) fn credential_view(view: &View<'_>, one: &Credential) -> CredentialVi
 /// List API tokens
 ///
 /// Includes expired and revoked tokens. Cluster administrators see the tokens of all tenants.
-#[describe(tag = "access", operation_id = "list_credentials",
+#[describe(tag = "access",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<CredentialView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_credentials(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let after = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
     let state = api.view(&asked);
@@ -101,10 +101,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Create an API token
 ///
 /// The secret appears only in this response. An `admin` token has at most the present rights of the person who made it.
-#[describe(tag = "access", operation_id = "create_credential",
+#[describe(tag = "access",
     request_body = NewCredential,
     responses((status = 201, body = CredentialCreated)))]
-async fn create(api: Api, asked: Asked, Body(new): Body<NewCredential>) -> Reply {
+async fn create_credential(api: Api, asked: Asked, Body(new): Body<NewCredential>) -> Reply {
     let at = api.view(&asked).at();
     let (tenant, grant) = read(&asked, new, at)?;
     if api.view_of(&Principal::system(tenant.clone())).person(&grant.name.to_lowercase()).is_some()
@@ -198,10 +198,10 @@ pub(crate) fn expiry(ttl: &str, now: Timestamp) -> Result<Timestamp, Problem> {
 }
 
 /// Revoke an API token with immediate effect
-#[describe(tag = "access", operation_id = "revoke_credential",
+#[describe(tag = "access",
     params(("id" = String, Path, description = "Credential ID.")),
     responses((status = 204, description = "The token is revoked.")))]
-async fn revoke(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn revoke_credential(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let number = id.strip_prefix("crd_").filter(|digits| digits.len() == 16);
     let number = number.and_then(|digits| u64::from_str_radix(digits, 16).ok());
     let number = number.ok_or_else(|| {

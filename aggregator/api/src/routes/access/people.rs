@@ -20,15 +20,15 @@ use crate::routes::prelude::*;
 use view::show_link;
 
 operations! {
-    GET "/api/v1/owners" => owners: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/people" => list: AUDIT, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/people" => invite: RULE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/people/first-administrator" => invite_first: RULE, Tenant, Page, Seconds, Never, Bearer;
-    GET "/api/v1/people/{id}" => show: AUDIT, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/people/{id}/hand-over" => hand_over: RULE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/people/{id}/join" => join: RULE, Tenant, Page, Seconds, Never, Bearer;
-    PATCH "/api/v1/people/{id}" => update: RULE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/people/{id}/reset" => reset: RULE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/owners" => list_owners: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/people" => list_people: AUDIT, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/people" => invite_person: RULE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/people/first-administrator" => invite_first_administrator: RULE, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/people/{id}" => get_person: AUDIT, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/people/{id}/hand-over" => hand_over_person: RULE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/people/{id}/join" => join_person: RULE, Tenant, Page, Seconds, Never, Bearer;
+    PATCH "/api/v1/people/{id}" => update_person: RULE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/people/{id}/reset" => reset_person: RULE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// No sites means all of the caller's.
@@ -39,9 +39,9 @@ fn read_sites(api: &Api, asked: &Asked, names: &[String]) -> Result<Option<Vec<S
 }
 
 /// List people
-#[describe(tag = "access", operation_id = "list_people",
+#[describe(tag = "access",
     params(PageParameters, ReadParameters), responses((status = 200, body = List<PersonView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_people(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
     let tokens = view.tokens_by_holder();
     let all = view.documents::<Person>().collect::<Result<Vec<_>, _>>()?;
@@ -56,9 +56,14 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Invite a person to a local account
 ///
 /// Give the link to that person. It expires after 72 hours.
-#[describe(tag = "access", operation_id = "invite_person",
+#[describe(tag = "access",
     request_body = NewPerson, responses((status = 201, body = InvitationView)))]
-async fn invite(api: Api, asked: Asked, headers: HeaderMap, Body(new): Body<NewPerson>) -> Reply {
+async fn invite_person(
+    api: Api,
+    asked: Asked,
+    headers: HeaderMap,
+    Body(new): Body<NewPerson>,
+) -> Reply {
     api.prepare_people(&asked.principal).await?;
     let mut person = Person::default();
     (person.name, person.address) = (read_name(&new.name)?, read_address(&new.address)?);
@@ -71,9 +76,9 @@ async fn invite(api: Api, asked: Asked, headers: HeaderMap, Body(new): Body<NewP
 /// Invite the first administrator
 ///
 /// Whoever opens the link enters a name and an address. It works only while the tenant has no people.
-#[describe(tag = "access", operation_id = "invite_first_administrator",
+#[describe(tag = "access",
     responses((status = 201, body = InvitationView)))]
-async fn invite_first(api: Api, asked: Asked, headers: HeaderMap) -> Reply {
+async fn invite_first_administrator(api: Api, asked: Asked, headers: HeaderMap) -> Reply {
     api.prepare_people(&asked.principal).await?;
     Ok(show_link(&api, &headers, api.invite_first(&asked.principal).await?))
 }
@@ -82,10 +87,10 @@ async fn invite_first(api: Api, asked: Asked, headers: HeaderMap) -> Reply {
 ///
 /// Disabling, and a change of the role or sites, end the person's sessions, personal tokens and unused link at once.
 /// Disabling also revokes the `admin` tokens that the person made, and disables other people with the same address.
-#[describe(tag = "access", operation_id = "update_person",
+#[describe(tag = "access",
     params(("id" = String, Path, description = "Person ID.")), request_body = PersonChange,
     responses((status = 200, body = PersonDetail)))]
-async fn update(
+async fn update_person(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,
@@ -124,19 +129,19 @@ async fn answer(api: &Api, asked: &Asked, id: &str, changed: Changed) -> Reply {
 }
 
 /// Get a person with their tokens and open work
-#[describe(tag = "access", operation_id = "get_person",
+#[describe(tag = "access",
     params(("id" = String, Path, description = "Person ID."), ReadParameters), responses((status = 200, body = PersonDetail)))]
-async fn show(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_person(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let person = person_detail(&api, &asked, &id, Vec::new()).await?;
     Ok(fresh.one(api.view(&asked).applied(), person))
 }
 
 /// Hand over a person's open work or service tokens
-#[describe(tag = "access", operation_id = "hand_over_person",
+#[describe(tag = "access",
     params(("id" = String, Path, description = "Person ID.")), request_body = Successors,
     responses((status = 200, body = PersonDetail)))]
-async fn hand_over(
+async fn hand_over_person(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,
@@ -152,10 +157,10 @@ async fn hand_over(
 /// Join an account from single sign-on to a person
 ///
 /// The account then signs in as this person, who also gets its open work and service tokens. Its former ID stays in the list, and enabling that undoes the join.
-#[describe(tag = "access", operation_id = "join_person",
+#[describe(tag = "access",
     params(("id" = String, Path, description = "Person ID.")), request_body = JoinedAccount,
     responses((status = 200, body = PersonDetail)))]
-async fn join(
+async fn join_person(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,
@@ -170,9 +175,9 @@ async fn join(
 /// Reset a person's password and second factor
 ///
 /// Deletes both, ends the person's sessions and personal tokens, and returns a new link.
-#[describe(tag = "access", operation_id = "reset_person",
+#[describe(tag = "access",
     params(("id" = String, Path, description = "Person ID.")), responses((status = 201, body = InvitationView)))]
-async fn reset(api: Api, Path(id): Path<String>, asked: Asked, headers: HeaderMap) -> Reply {
+async fn reset_person(api: Api, Path(id): Path<String>, asked: Asked, headers: HeaderMap) -> Reply {
     api.prepare_people(&asked.principal).await?;
     let known = api.managed(&asked.principal, &id)?;
     Ok(show_link(&api, &headers, api.reset(&asked.principal, known).await?))
@@ -181,9 +186,9 @@ async fn reset(api: Api, Path(id): Path<String>, asked: Asked, headers: HeaderMa
 /// List the people and teams that can own work
 ///
 /// These are the enabled people who share a site with the caller, and their teams.
-#[describe(tag = "work", operation_id = "list_owners",
+#[describe(tag = "work",
     params(FullPageParameters, ReadParameters), responses((status = 200, body = List<Owner>)))]
-async fn owners(api: Api, request: ListRequest) -> Reply {
+async fn list_owners(api: Api, request: ListRequest) -> Reply {
     let (view, mut all) = (api.view(&request.asked), BTreeMap::new());
     for Typed { row, value: person, .. } in view.colleagues() {
         for team in person.teams {

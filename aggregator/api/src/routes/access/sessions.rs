@@ -7,8 +7,8 @@ use crate::http::page::take;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/sessions" => list: RULE, Sites, Page, Seconds, List, Bearer;
-    DELETE "/api/v1/sessions/{id}" => revoke: RULE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/sessions" => list_console_sessions: RULE, Sites, Page, Seconds, List, Bearer;
+    DELETE "/api/v1/sessions/{id}" => revoke_console_session: RULE, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn console_session(session: &Session) -> ConsoleSession {
@@ -25,10 +25,10 @@ fn console_session(session: &Session) -> ConsoleSession {
 }
 
 /// List open console sessions
-#[describe(tag = "access", operation_id = "list_console_sessions",
+#[describe(tag = "access",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<ConsoleSession>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_console_sessions(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let after = paging.after(|key| Some(u64::from_be_bytes(key.try_into().ok()?)))?;
     let view = api.view(&asked);
@@ -43,10 +43,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// End a console session on all nodes
-#[describe(tag = "access", operation_id = "revoke_console_session",
+#[describe(tag = "access",
     params(("id" = String, Path, description = "Session ID.")),
     responses((status = 204, description = "The session has ended.")))]
-async fn revoke(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn revoke_console_session(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let number = id.strip_prefix("ses_").and_then(|digits| u64::from_str_radix(digits, 16).ok());
     let number = number.ok_or_else(|| Problem::no_such("session", &id))?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::SignOut(number)).await?;

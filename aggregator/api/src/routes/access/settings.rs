@@ -8,13 +8,13 @@ use crate::query::system::secret_review::review_secrets;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/access" => show: OVERSEE, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/access" => get_access_settings: OVERSEE, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// Get the node's access settings and recommendations
-#[describe(tag = "access", operation_id = "get_access_settings",
+#[describe(tag = "access",
     params(ReadParameters), responses((status = 200, body = AccessView)))]
-async fn show(api: Api, asked: Asked) -> Reply {
+async fn get_access_settings(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Local).await?;
     let node = api.clone();
     let caller = asked.principal.clone();

@@ -16,11 +16,11 @@ use crate::routes::prelude::*;
 mod view;
 
 operations! {
-    GET "/api/v1/drills" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/drills" => start: SEE, Sites, Page, Seconds, Never, Bearer;
-    GET "/api/v1/drills/exercises" => list_exercises: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/drills/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/drills/{id}/answers" => answer: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/drills" => list_drills: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/drills" => start_drill: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/drills/exercises" => list_drill_exercises: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/drills/{id}" => get_drill: SEE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/drills/{id}/answers" => answer_drill: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn validate_new_drill_answer(
@@ -60,10 +60,10 @@ fn detail(view: &View<'_>, id: &str) -> Result<DrillDetail, Problem> {
 }
 
 /// List the exercises
-#[describe(tag = "drills", operation_id = "list_drill_exercises",
+#[describe(tag = "drills",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<DrillExercise>)))]
-async fn list_exercises(api: Api, asked: Asked) -> Reply {
+async fn list_drill_exercises(api: Api, asked: Asked) -> Reply {
     let paging = Paging::read(&asked)?;
     let fresh = api.freshen(&asked, Consistency::Local).await?;
     let all = (0_u64..).zip(drills::all());
@@ -81,10 +81,10 @@ async fn list_exercises(api: Api, asked: Asked) -> Reply {
 ///
 /// Newest first. Auditors and administrators also see other participants within their site scope.
 /// The latest 200 drills of a participant and 20,000 of a tenant are kept.
-#[describe(tag = "drills", operation_id = "list_drills",
+#[describe(tag = "drills",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<DrillSummary>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_drills(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
     let drills = view.drills().filter_map(with_exercise);
     request.answer(
@@ -98,10 +98,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Start a drill
 ///
 /// A drill creates no device, finding, audit entry or notification.
-#[describe(tag = "drills", operation_id = "start_drill",
+#[describe(tag = "drills",
     request_body = NewDrill,
     responses((status = 201, body = DrillDetail)))]
-async fn start(api: Api, asked: Asked, Body(NewDrill { exercise }): Body<NewDrill>) -> Reply {
+async fn start_drill(api: Api, asked: Asked, Body(NewDrill { exercise }): Body<NewDrill>) -> Reply {
     if drills::named(&exercise).is_none() {
         return Err(Problem::field("/exercise", not_among(&exercise, &Exercises::words())));
     }
@@ -115,10 +115,10 @@ async fn start(api: Api, asked: Asked, Body(NewDrill { exercise }): Body<NewDril
 }
 
 /// Get a drill's current step, or its debrief
-#[describe(tag = "drills", operation_id = "get_drill",
+#[describe(tag = "drills",
     params(("id" = String, Path, description = "Drill ID."), ReadParameters),
     responses((status = 200, body = DrillDetail)))]
-async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_drill(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let view = api.view(&asked);
     Ok(fresh.one(view.applied(), detail(&view, &id)?))
@@ -127,11 +127,11 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 /// Answer a step of a drill
 ///
 /// Steps are answered in order. An answer can be repeated but not changed.
-#[describe(tag = "drills", operation_id = "answer_drill",
+#[describe(tag = "drills",
     params(("id" = String, Path, description = "Drill ID.")),
     request_body = NewDrillAnswer,
     responses((status = 200, body = DrillDetail)))]
-async fn answer(
+async fn answer_drill(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

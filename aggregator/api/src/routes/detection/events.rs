@@ -10,8 +10,8 @@ use crate::routes::prelude::*;
 mod view;
 
 operations! {
-    GET "/api/v1/events" => list: SEE, Sites, Scan, Seconds, List, Bearer;
-    GET "/api/v1/events/{id}" => one: SEE, Sites, Scan, Seconds, Never, Bearer;
+    GET "/api/v1/events" => list_events: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/events/{id}" => get_event: SEE, Sites, Scan, Seconds, Never, Bearer;
 }
 
 /// How far back a scan goes that names no time, sensor or device: a whole fleet's history is asked
@@ -22,7 +22,7 @@ const SPAN_DEFAULT: std::time::Duration = std::time::Duration::from_secs(86_400)
 ///
 /// Sorted by commit order, which can differ from observation order. Defaults to the last 24 hours
 /// unless `since`, `sensor` or `device` is given.
-#[describe(tag = "events", operation_id = "list_events",
+#[describe(tag = "events",
     params(
         ("device" = Option<String>, Query, description = "Filter by device ID."),
         ("site" = Option<String>, Query, description = "Filter by site."),
@@ -35,7 +35,7 @@ const SPAN_DEFAULT: std::time::Duration = std::time::Duration::from_secs(86_400)
             commit order."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<EventSchema>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_events(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let now = api.view(&asked).at();
@@ -62,10 +62,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Get an event
 ///
 /// Event IDs appear in the `evidence` of findings and sensor forks.
-#[describe(tag = "events", operation_id = "get_event",
+#[describe(tag = "events",
     params(("id" = String, Path, description = "Event ID."), ReadParameters),
     responses((status = 200, body = EventSchema)))]
-async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_event(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let read = id.parse();
     let id: EventRef = read.map_err(|cause: NotAnEventRef| Problem::parameter("id", cause))?;
     let fresh = api.freshen(&asked, Consistency::Leader).await?;

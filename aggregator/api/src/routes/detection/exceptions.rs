@@ -24,9 +24,9 @@ use crate::routes::prelude::*;
 const DOMAIN_LENGTH_MAX: usize = 253;
 
 operations! {
-    GET "/api/v1/exceptions" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/exceptions" => create: JUDGE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/exceptions/{id}/end" => end: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/exceptions" => list_exceptions: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/exceptions" => create_exception: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/exceptions/{id}/end" => end_exception: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn status(one: &Exception, now: Timestamp) -> &'static str {
@@ -71,12 +71,12 @@ fn exception_view(state: &Pinned<'_>, one: &Exception) -> ExceptionView {
 /// List exceptions
 ///
 /// Suppressions, expected behaviours, authorised hosts and approved vendors, sorted by ID.
-#[describe(tag = "findings", operation_id = "list_exceptions",
+#[describe(tag = "findings",
     params(("site" = Option<String>, Query, description = "Only those that hold at this site."),
         ("ended" = Option<bool>, Query, description = "Include suppressions that have ended."),
         FullPageParameters, ReadParameters),
     responses((status = 200, body = List<ExceptionView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_exceptions(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let site = asked.parameters().read::<SiteId>("site")?;
     let has_ended = asked.parameters().read("ended")?.unwrap_or(false);
@@ -234,12 +234,12 @@ pub(super) fn read_new_exception(
 ///
 /// Hides the matching findings, also from a later time on, as for a maintenance window. They are still recorded, and those
 /// that are still open return when it ends. With `preview=true`, returns the findings that match now and changes nothing.
-#[describe(tag = "findings", operation_id = "create_exception",
+#[describe(tag = "findings",
     request_body = NewException,
     params(("preview" = Option<bool>, Query, description = "Report the matching findings without hiding them.")),
     responses((status = 200, body = Preview, description = "The preview, with `preview=true`."),
         (status = 201, body = ExceptionView)))]
-async fn create(api: Api, asked: Asked, Body(new): Body<NewException>) -> Reply {
+async fn create_exception(api: Api, asked: Asked, Body(new): Body<NewException>) -> Reply {
     let is_preview = asked.parameters().read::<bool>("preview")?.unwrap_or(false);
     let (why, site) = (reason(&new.reason, true)?, new.site.clone().unwrap_or_default());
     let (what, terms) = read_new_exception(new, api.view(&asked).at())?;
@@ -274,11 +274,16 @@ async fn create(api: Api, asked: Asked, Body(new): Body<NewException>) -> Reply 
 }
 
 /// End an exception of any kind
-#[describe(tag = "findings", operation_id = "end_exception",
+#[describe(tag = "findings",
     request_body = Lifting,
     params(("id" = String, Path, description = "Exception ID.")),
     responses((status = 204, description = "The exception has ended.")))]
-async fn end(api: Api, Path(id): Path<String>, asked: Asked, Body(body): Body<Lifting>) -> Reply {
+async fn end_exception(
+    api: Api,
+    Path(id): Path<String>,
+    asked: Asked,
+    Body(body): Body<Lifting>,
+) -> Reply {
     let intent = api.view(&asked).exceptions().find(|one| one.id == id).map(|one| one.end);
     let intent = intent.ok_or_else(|| Problem::no_such("exception", &id))?;
     commit(&api, &asked, &body.reason, intent, ("exception", id)).await

@@ -26,8 +26,8 @@ mod triage;
 pub(crate) mod view;
 
 operations! {
-    GET "/api/v1/findings" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/findings/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/findings" => list_findings: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/findings/{id}" => get_finding: SEE, Sites, Page, Seconds, Never, Bearer;
     + change, counts, devices, triage
 }
 
@@ -64,7 +64,7 @@ fn query(
 /// List findings
 ///
 /// A site-scoped caller gets its own part of a finding that spans further sites.
-#[describe(tag = "findings", operation_id = "list_findings",
+#[describe(tag = "findings",
     params(
         ("filter" = Option<Vec<String>>, Query, description = "Terms such as `severity:>=high -rule:host-scan`; `/lists` has the fields."),
         ("tz" = Option<String>, Query, description = "IANA time zone of the times in `filter`. Defaults to UTC."),
@@ -87,7 +87,7 @@ fn query(
         ("max_linked" = Option<usize>, Query, description = "Name at most this many findings in `linked`, which is long for a large campaign. Defaults to all."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<FindingView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_findings(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let among = api.filtered_findings(&asked, &asked.parameters()).await?;
     api.read_findings(asked, move |state, asked| {
@@ -118,13 +118,13 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Get a finding
 ///
 /// The `ETag` header identifies the version, for use in `If-Match`.
-#[describe(tag = "findings", operation_id = "get_finding",
+#[describe(tag = "findings",
     params(("id" = String, Path, description = "Finding ID."), ReadParameters,
         ("If-None-Match" = Option<String>, Header, description = "ETag of a cached copy.")),
     responses((status = 200, body = FindingView, headers(("ETag" = String,
             description = "Resource version: `\"<revision>-<hash>\"`."))),
         (status = 304, description = "The cached copy is current.")))]
-async fn one(api: Api, Path(id): Path<String>, headers: HeaderMap, asked: Asked) -> Reply {
+async fn get_finding(api: Api, Path(id): Path<String>, headers: HeaderMap, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let id = read_id(&id)?;
     let finding = api.finding(&asked.principal, id).await?;

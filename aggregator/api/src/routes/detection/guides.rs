@@ -9,7 +9,7 @@ use crate::routes::prelude::*;
 mod cards;
 
 operations! {
-    GET "/api/v1/guides/{rule}" => one: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/guides/{rule}" => get_guide: KNOWN, Sites, Page, Seconds, Never, Bearer;
     + cards
 }
 
@@ -32,11 +32,11 @@ fn guide_view(rule: String, guide: Guide) -> GuideView {
 }
 
 /// Get the response guide for a detection rule
-#[describe(tag = "findings", operation_id = "get_guide",
+#[describe(tag = "findings",
     params(("rule" = inline(Rules), Path,
             description = "Rule name, as in a finding's `rule` field."), ReadParameters),
     responses((status = 200, body = GuideView)))]
-async fn one(api: Api, Path(rule): Path<String>, asked: Asked) -> Reply {
+async fn get_guide(api: Api, Path(rule): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Local).await?;
     let rule: String = rule.chars().take(80).collect();
     let guide = guides::of(&rule).ok_or_else(|| Problem::no_such("guide", &rule))?;

@@ -18,10 +18,10 @@ use crate::query::detection::hunts::Runner;
 use request::Indicators;
 
 operations! {
-    GET "/api/v1/hunts" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/hunts" => start: JUDGE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/hunts/{id}/stop" => stop: JUDGE, Sites, Page, Seconds, Never, Bearer;
-    GET "/api/v1/hunts/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/hunts" => list_hunts: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/hunts" => start_hunt: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/hunts/{id}/stop" => stop_hunt: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/hunts/{id}" => get_hunt: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn find(state: &View<'_>, id: u64) -> Result<Search, Problem> {
@@ -31,10 +31,10 @@ fn find(state: &View<'_>, id: u64) -> Result<Search, Problem> {
 /// List IOC hunts
 ///
 /// Sorted newest first.
-#[describe(tag = "findings", operation_id = "list_hunts",
+#[describe(tag = "findings",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<HuntView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_hunts(api: Api, request: ListRequest) -> Reply {
     let state = api.view(&request.asked);
     request.answer(
         &state,
@@ -45,10 +45,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Get an IOC hunt and its hits
-#[describe(tag = "findings", operation_id = "get_hunt",
+#[describe(tag = "findings",
     params(("id" = u64, Path, description = "Hunt ID."), ReadParameters),
     responses((status = 200, body = HuntView)))]
-async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_hunt(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let number: u64 = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
     let state = api.view(&asked);
@@ -63,7 +63,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 #[describe(tag = "findings", operation_id = "start",
     request_body = NewHunt,
     responses((status = 202, body = HuntView)))]
-async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
+async fn start_hunt(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     let permit = crate::query::detection::hunts::permit(&api)?;
     let read = aside(move || {
         let request: NewHunt = wardmesh_files::json(&bytes)
@@ -89,10 +89,10 @@ async fn start(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
 }
 
 /// Stop watching a hunt's indicators
-#[describe(tag = "findings", operation_id = "stop_hunt",
+#[describe(tag = "findings",
     params(("id" = u64, Path, description = "Hunt ID.")),
     responses((status = 200, body = HuntView)))]
-async fn stop(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn stop_hunt(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let id: u64 = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
     let hunt = api.view(&asked).hunt(id);
     if let Some(name) = hunt.as_ref().and_then(|hunt| api.view(&asked).feed_of(hunt)) {

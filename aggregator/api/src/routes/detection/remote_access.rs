@@ -17,7 +17,7 @@ use crate::routes::prelude::*;
 mod vendors;
 
 operations! {
-    GET "/api/v1/remote-access" => list: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/remote-access" => list_remote_sessions: SEE, Sites, Scan, Seconds, List, Bearer;
     + vendors
 }
 
@@ -25,14 +25,14 @@ operations! {
 ///
 /// Lists RDP, VNC, SSH, Telnet, TeamViewer, AnyDesk and VPN sessions to or from medical devices,
 /// the newest first.
-#[describe(tag = "remote-access", operation_id = "list_remote_sessions",
+#[describe(tag = "remote-access",
     params(("device" = Option<Vec<String>>, Query, description = "Filter by device ID at either end."),
         ("tool" = inline(Option<Vec<RemoteTools>>), Query, description = "Filter by tool."),
         ("status" = inline(Option<Vec<SessionStatuses>>), Query, description = "Filter by status."),
         ("vendor" = Option<String>, Query, description = "Filter by vendor name."),
         SpanParameters, PageParameters, ReadParameters),
     responses((status = 200, body = List<SessionView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_remote_sessions(api: Api, request: ListRequest) -> Reply {
     reused(api, request, answer).await
 }
 

@@ -24,10 +24,10 @@ const LEARNING_MAX: Duration = Duration::from_hours(365 * 24);
 const LENGTH_MIN: (u8, u8) = (24, 64);
 
 operations! {
-    PUT "/api/v1/detection/learning-period" => set_learning: JUDGE, Sites, Page, Seconds, Never, Bearer;
-    GET "/api/v1/detection/hosts" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/detection/hosts" => authorise: JUDGE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/detection/hosts/revoke" => revoke: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/detection/learning-period" => set_learning_period: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/detection/hosts" => list_authorised_hosts: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/detection/hosts" => authorise_host: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/detection/hosts/revoke" => revoke_host: JUDGE, Sites, Page, Seconds, Never, Bearer;
     + coverage, expected, packet_link
 }
 
@@ -46,10 +46,10 @@ fn scope(asked: &Asked, site: Option<&str>) -> Result<Option<SiteId>, Problem> {
 /// Set the learning period
 ///
 /// The site list shows the period in effect at each site.
-#[describe(tag = "findings", operation_id = "set_learning_period",
+#[describe(tag = "findings",
     request_body = NewLearningPeriod,
     responses((status = 204, description = "The period is set.")))]
-async fn set_learning(api: Api, asked: Asked, Body(new): Body<NewLearningPeriod>) -> Reply {
+async fn set_learning_period(api: Api, asked: Asked, Body(new): Body<NewLearningPeriod>) -> Reply {
     let read = |text: &str| {
         let period = span(text).or((text == "0").then_some(Duration::ZERO));
         let fault = || {
@@ -133,10 +133,10 @@ fn at_home(api: &Api, asked: &Asked, host: Authorisation) -> Result<Authorisatio
 /// Authorise a scanner or server
 ///
 /// The acts that belong to its role raise no finding above low from now on.
-#[describe(tag = "findings", operation_id = "authorise_host",
+#[describe(tag = "findings",
     request_body = HostAuthorisation,
     responses((status = 204, description = "The host is authorised.")))]
-async fn authorise(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) -> Reply {
+async fn authorise_host(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) -> Reply {
     let new = at_home(&api, &asked, read_host_authorisation(&host, &asked)?)?;
     if new.role == HostRole::Administration
         && let Some(refusal) = api.view(&asked).needs_feature(Feature::Paging)
@@ -148,10 +148,10 @@ async fn authorise(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) 
 }
 
 /// Revoke the authorisation of a host
-#[describe(tag = "findings", operation_id = "revoke_host",
+#[describe(tag = "findings",
     request_body = HostAuthorisation,
     responses((status = 204, description = "The authorisation is revoked.")))]
-async fn revoke(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) -> Reply {
+async fn revoke_host(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>) -> Reply {
     let named = read_host_authorisation(&host, &asked)?;
     let is_stored = api.view(&asked).rows::<DetectionSettings>().any(|settings| {
         settings.site == named.site
@@ -175,10 +175,10 @@ fn host_key(host: &HostView) -> Vec<u8> {
 /// List authorised hosts
 ///
 /// Sorted by site, role and address. A site-scoped caller sees only the entries of its sites.
-#[describe(tag = "findings", operation_id = "list_authorised_hosts",
+#[describe(tag = "findings",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<HostView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_authorised_hosts(api: Api, request: ListRequest) -> Reply {
     let state = api.view(&request.asked);
     let hosts = state.rows::<DetectionSettings>().flat_map(|settings| {
         settings.hosts.iter().map(|host| HostView {

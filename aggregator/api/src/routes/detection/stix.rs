@@ -6,16 +6,16 @@ use wardmesh_domain::correlate::has_parts;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/findings/{id}/stix" => export: SEE, Sites, Page, Seconds, File, Bearer;
+    GET "/api/v1/findings/{id}/stix" => export_finding_stix: SEE, Sites, Page, Seconds, File, Bearer;
 }
 
 /// Export a campaign or another finding as STIX 2.1
-#[describe(tag = "findings", operation_id = "export_finding_stix",
+#[describe(tag = "findings",
     params(("id" = String, Path, description = "Finding ID."),
         ("redact" = Option<bool>, Query, description = "Omit site names, devices and their addresses."),
         ReadParameters),
     responses((status = 200, body = Object, description = "A STIX 2.1 bundle, marked TLP:AMBER.")))]
-async fn export(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn export_finding_stix(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let redact = parameters.read("redact")?.unwrap_or(false);
     let id = id.parse().map_err(|cause| Problem::parameter("id", cause))?;

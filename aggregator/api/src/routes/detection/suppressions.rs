@@ -17,9 +17,9 @@ use crate::routes::prelude::*;
 const SHOWN_MAX: usize = 20;
 
 operations! {
-    GET "/api/v1/suppressions" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/suppressions" => create: JUDGE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/suppressions/{id}/lift" => lift: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/suppressions" => list_suppressions: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/suppressions" => create_suppression: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/suppressions/{id}/lift" => lift_suppression: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 pub(super) fn preview_of(state: &Pinned<'_>, what: (&Scope, Option<&Terms>)) -> Preview {
@@ -62,10 +62,10 @@ pub(super) fn covered<'a>(
 /// List suppressions
 ///
 /// Pages are filled with active suppressions before expired ones. Each page is sorted newest first.
-#[describe(tag = "findings", operation_id = "list_suppressions",
+#[describe(tag = "findings",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<SuppressionView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_suppressions(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     api.read_pinned(asked, move |state, asked| {
         // The cursor fixes the time, so that a suppression expiring between pages keeps its position.
@@ -89,13 +89,13 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 ///
 /// Suppressed findings are still updated and can be queried. With `preview=true`, returns the
 /// matching findings and changes nothing.
-#[describe(tag = "findings", operation_id = "create_suppression",
+#[describe(tag = "findings",
     request_body = NewSuppression,
     params(("preview" = Option<bool>, Query, description = "Report the matching findings without \
         suppressing them.")),
     responses((status = 200, body = Preview, description = "The preview, with `preview=true`."),
         (status = 201, body = SuppressionView)))]
-async fn create(api: Api, asked: Asked, Body(new): Body<NewSuppression>) -> Reply {
+async fn create_suppression(api: Api, asked: Asked, Body(new): Body<NewSuppression>) -> Reply {
     let is_preview = asked.parameters().read::<bool>("preview")?.unwrap_or(false);
     let why = reason(&new.reason, true)?;
     let (what, _) = read_new_exception(as_exception(new)?, api.view(&asked).at())?;
@@ -122,7 +122,7 @@ async fn create(api: Api, asked: Asked, Body(new): Body<NewSuppression>) -> Repl
     request_body = Lifting,
     params(("id" = u64, Path, description = "Suppression ID.")),
     responses((status = 204, description = "The suppression has ended.")))]
-async fn lift(
+async fn lift_suppression(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

@@ -40,8 +40,8 @@ mod writable;
 const LOOKS_MAX: usize = 10_000;
 
 operations! {
-    GET "/api/v1/devices/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
-    GET "/api/v1/devices/{id}/evidence" => evidence: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/devices/{id}" => get_device: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/devices/{id}/evidence" => get_device_evidence: SEE, Sites, Page, Seconds, List, Bearer;
     + annotations, assembly, attachments, change, classification, facets, fields, history,
         import, label_rules, list, lists, lookup, reconciliation, removal, service
 }
@@ -50,13 +50,13 @@ operations! {
 ///
 /// Includes site presence and services. The ID of a member of a merged device returns the merged
 /// device. An `asset_` ID returns the listed unit, or its device once a sensor has seen it.
-#[describe(tag = "devices", operation_id = "get_device",
+#[describe(tag = "devices",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), ReadParameters,
         ("If-None-Match" = Option<String>, Header, description = "ETag of a cached copy.")),
     responses((status = 200, body = DeviceDetail, headers(("ETag" = String,
             description = "Resource version: `\"<revision>-<hash>\"`."))),
         (status = 304, description = "The cached copy is current.")))]
-async fn one(api: Api, Path(id): Path<String>, headers: HeaderMap, asked: Asked) -> Reply {
+async fn get_device(api: Api, Path(id): Path<String>, headers: HeaderMap, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let (detail, tag) = detail_of(&api, &asked, api.resolve_any_device(&asked, &id).await?).await?;
     Ok(tag.on(fresh.one(api.view(&asked).applied(), detail), &headers))
@@ -68,7 +68,7 @@ async fn one(api: Api, Path(id): Path<String>, headers: HeaderMap, asked: Asked)
 #[describe(tag = "devices", operation_id = "evidence",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), ReadParameters),
     responses((status = 200, body = List<EvidenceView>)))]
-async fn evidence(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_device_evidence(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let id = api.resolve_device(&asked, &id).await?;
     let state = api.view(&asked);

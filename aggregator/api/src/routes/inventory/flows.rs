@@ -33,7 +33,7 @@ const EXACT_HOURS_MAX: usize = 24;
 const ROLLUP_CURSOR: u8 = b'r';
 
 operations! {
-    GET "/api/v1/flows" => list: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/flows" => list_flows: SEE, Sites, Scan, Seconds, List, Bearer;
     + groups, pairs
 }
 
@@ -85,7 +85,7 @@ pub(crate) fn span(
 /// Groups flows by device, peer and service. A page holds up to 10,000 totals, whatever `limit` says.
 /// If `meta.history_from` is present, the node has no complete rollups and read its event archive;
 /// a group can then recur on later pages.
-#[describe(tag = "events", operation_id = "list_flows",
+#[describe(tag = "events",
     params(
         ("device" = Option<Vec<String>>, Query, description = "Filter by device ID at either end \
             of the flow."),
@@ -101,7 +101,7 @@ pub(crate) fn span(
         ("until" = Option<String>, Query, description = "Only events observed before this time."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<FlowView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_flows(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let is_hourly = parameters.all_of("by", &Buckets::words())?.first() == Some(&"hour");

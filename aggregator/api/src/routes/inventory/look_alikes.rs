@@ -7,9 +7,9 @@ use crate::query::inventory::look_alikes::{self, Counted, NewAnswer, word};
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/look-alikes" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/look-alikes" => set: LABEL, Sites, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/look-alikes/{id}" => remove: LABEL, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/look-alikes" => list_look_alikes: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/look-alikes" => set_look_alikes: LABEL, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/look-alikes/{id}" => delete_look_alikes: LABEL, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// `None` for an empty text.
@@ -41,10 +41,10 @@ fn key(Counted { answer, .. }: &Counted) -> Vec<u8> {
 /// List the answers about look-alikes
 ///
 /// The oldest comes first. `GET /questions?kind=look-alikes` lists the open questions.
-#[describe(tag = "devices", operation_id = "list_look_alikes",
+#[describe(tag = "devices",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<AnswerView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_look_alikes(api: Api, request: ListRequest) -> Reply {
     let mut all = look_alikes::list(&api, &request.asked).await?;
     all.sort_by_cached_key(key);
     request.answer(&api.view(&request.asked), all.into_iter(), key, answer_view)
@@ -54,10 +54,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 ///
 /// The answer also names later arrivals, and replaces earlier answers about the same service, registrants and sites.
 /// A label, a list or a device's own statement outranks it. Returns 409 below apply version 4.
-#[describe(tag = "devices", operation_id = "set_look_alikes",
+#[describe(tag = "devices",
     request_body = AnswerBody,
     responses((status = 200, body = AnswerView)))]
-async fn set(api: Api, asked: Asked, Body(body): Body<AnswerBody>) -> Reply {
+async fn set_look_alikes(api: Api, asked: Asked, Body(body): Body<AnswerBody>) -> Reply {
     let sites =
         body.sites.iter().map(|site| site.parse().map_err(|cause| Problem::field("/sites", cause)));
     let new = NewAnswer {
@@ -75,10 +75,10 @@ async fn set(api: Api, asked: Asked, Body(body): Body<AnswerBody>) -> Reply {
 }
 
 /// Undo an answer about look-alikes
-#[describe(tag = "devices", operation_id = "delete_look_alikes",
+#[describe(tag = "devices",
     params(("id" = String, Path, description = "Answer ID.")),
     responses((status = 204, description = "The hosts lose the answer's names, and are asked about again.")))]
-async fn remove(api: Api, asked: Asked, Path(id): Path<String>) -> Reply {
+async fn delete_look_alikes(api: Api, asked: Asked, Path(id): Path<String>) -> Reply {
     let index = look_alikes::undo(&api, &asked, &id).await?;
     Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
 }

@@ -18,9 +18,9 @@ mod uses;
 use change::{Sites, difference};
 
 operations! {
-    GET "/api/v1/networks" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/networks" => set: PLAN, Sites, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/networks/{site}/{address}/{length}" => remove: PLAN, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/networks" => list_networks: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/networks" => set_network: PLAN, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/networks/{site}/{address}/{length}" => delete_network: PLAN, Sites, Page, Seconds, Never, Bearer;
     + import, switches, uses
 }
 
@@ -57,12 +57,12 @@ fn key(Network { site, prefix, .. }: &Network) -> Vec<u8> {
 /// List site networks
 ///
 /// Sorted by site, then by prefix.
-#[describe(tag = "networks", operation_id = "list_networks",
+#[describe(tag = "networks",
     params(("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("blind_spot" = Option<bool>, Query, description = "Filter by blind spot status."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<NetworkView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_networks(api: Api, request: ListRequest) -> Reply {
     let parameters = request.asked.parameters();
     let sites: Vec<SiteId> = parameters.all_read("site")?;
     let blind: Option<bool> = parameters.read("blind_spot")?;
@@ -82,10 +82,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Create or update a site network
 ///
 /// A shared or public network requires access to all sites. Returns 409 at apply version 1.
-#[describe(tag = "networks", operation_id = "set_network",
+#[describe(tag = "networks",
     request_body = NewNetwork,
     responses((status = 200, body = NetworkView)))]
-async fn set(api: Api, asked: Asked, Body(new): Body<NewNetwork>) -> Reply {
+async fn set_network(api: Api, asked: Asked, Body(new): Body<NewNetwork>) -> Reply {
     let draft = Draft {
         site: Sites::for_change(&api, &asked, None).await?.named(&new.site)?,
         prefix: prefix(&new.prefix).map_err(|cause| Problem::field("/prefix", cause))?,
@@ -110,12 +110,12 @@ async fn set(api: Api, asked: Asked, Body(new): Body<NewNetwork>) -> Reply {
 /// Delete a site network
 ///
 /// A shared or public network requires access to all sites. No device is deleted.
-#[describe(tag = "networks", operation_id = "delete_network",
+#[describe(tag = "networks",
     params(("site" = String, Path, description = "Site ID."),
         ("address" = String, Path, description = "Network address, such as `10.20.0.0`."),
         ("length" = u8, Path, description = "Prefix length, such as 24.")),
     responses((status = 204, description = "The network is deleted.")))]
-async fn remove(
+async fn delete_network(
     api: Api,
     Path((site, address, length)): Path<(String, String, String)>,
     asked: Asked,

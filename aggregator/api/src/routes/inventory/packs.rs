@@ -23,9 +23,9 @@ const LISTED_MAX: usize = 1_000;
 const PREVIEW_TIME: Duration = Duration::from_secs(5);
 
 operations! {
-    GET "/api/v1/packs" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    PUT "/api/v1/packs/{name}" => import: RUN, Tenant, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/packs/{name}" => remove: RUN, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/packs" => list_packs: SEE, Sites, Page, Seconds, List, Bearer;
+    PUT "/api/v1/packs/{name}" => import_pack: RUN, Tenant, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/packs/{name}" => remove_pack: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
 fn pack_summary(pack: &ImportedPack) -> PackSummary {
@@ -63,10 +63,10 @@ impl DryRun {
 /// List imported fingerprint packs
 ///
 /// Sorted by name.
-#[describe(tag = "devices", operation_id = "list_packs",
+#[describe(tag = "devices",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<PackView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_packs(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let compiled = api.packs(&asked).await?;
     let taken = paging.take(
@@ -93,13 +93,13 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Import or replace a fingerprint pack
 ///
 /// Known devices are reclassified in the background. Requires apply version 2.
-#[describe(tag = "devices", operation_id = "import_pack",
+#[describe(tag = "devices",
     request_body(description = "A TOML pack or a Recog XML file in UTF-8, at most 1 MiB.",
         content((String = "application/toml"), (String = "application/xml"))),
     params(("name" = String, Path,
         description = "Pack name: up to 80 letters, digits, `-`, `_` or `.`."), DryRun),
     responses((status = 200, body = PackResult)))]
-async fn import(
+async fn import_pack(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,
@@ -128,10 +128,10 @@ async fn import(
 /// Remove a fingerprint pack
 ///
 /// Known devices are reclassified in the background.
-#[describe(tag = "devices", operation_id = "remove_pack",
+#[describe(tag = "devices",
     params(("name" = String, Path, description = "Pack name."), DryRun),
     responses((status = 200, body = PackResult)))]
-async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn remove_pack(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     if !DryRun::is_asked(&api, &asked).await? {
         return commit(&api, &asked, (&name, Intent::RemovePack(name.clone())), None).await;
     }

@@ -20,7 +20,7 @@ use crate::routes::prelude::*;
 mod group;
 
 operations! {
-    GET "/api/v1/questions" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/questions" => list_questions: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 /// The subjects that a summary names.
@@ -150,12 +150,12 @@ fn question_view(question: &Question) -> QuestionView {
 ///
 /// Sorted by the known exploited flaws, the medical devices and then all devices that depend on the answer.
 /// Look-alikes count as medical.
-#[describe(tag = "devices", operation_id = "list_questions",
+#[describe(tag = "devices",
     params(("site" = Option<String>, Query, description = "Filter by site."),
         ("kind" = inline(Option<QuestionKinds>), Query, description = "Filter by kind."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<QuestionView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_questions(api: Api, request: ListRequest) -> Reply {
     let site: Option<SiteId> = request.asked.parameters().read("site")?;
     let kind: Option<String> = request.asked.parameters().read("kind")?;
     if let Some(unknown) = kind.as_deref().filter(|kind| !KINDS.contains(kind)) {

@@ -10,19 +10,19 @@ use crate::query::table::table_layout;
 use crate::routes::prelude::*;
 
 operations! {
-    POST "/api/v1/registry/import" => import: RUN, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/registry/import" => import_registry: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// Import an IEEE OUI registry
 ///
 /// Accepts the IEEE's MA-L, MA-M or MA-S CSV file. Device vendors update within minutes.
 /// Assignments missing from the file are kept.
-#[describe(tag = "devices", operation_id = "import_registry",
+#[describe(tag = "devices",
     request_body(content = String, content_type = "text/csv", description = "OUI registry as \
         CSV, at most 50 MiB."),
     params(TableParameters),
     responses((status = 200, body = Registered)))]
-async fn import(api: Api, asked: Asked, Table(text): Table) -> Reply {
+async fn import_registry(api: Api, asked: Asked, Table(text): Table) -> Reply {
     let choices = TableParameters::read(&asked.parameters())?;
     let read = aside(move || oui_registry::read(&text, &choices)).await?;
     let (read, layout) = read.map_err(|what| Problem::field("", what))?;

@@ -7,14 +7,14 @@ use wardmesh_model::inventory::totals::Totals;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/totals" => totals: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/totals" => get_totals: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Count devices and open findings
-#[describe(tag = "devices", operation_id = "get_totals",
+#[describe(tag = "devices",
     params(ReadParameters),
     responses((status = 200, body = Totals)))]
-async fn totals(api: Api, asked: Asked) -> Reply {
+async fn get_totals(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     api.read_pinned(asked, move |state, _| {
         let mut totals = Totals::default();

@@ -21,10 +21,10 @@ const NAME_LENGTH_MAX: usize = 63;
 const FILTER_BYTES_MAX: usize = 4_096;
 
 operations! {
-    GET "/api/v1/groups" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/groups" => create: ALLOW, Sites, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/groups/{name}" => remove: ALLOW, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/groups/{name}/renew" => renew: ALLOW, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/groups" => list_groups: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/groups" => create_group: ALLOW, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/groups/{name}" => delete_group: ALLOW, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/groups/{name}/renew" => renew_group: ALLOW, Sites, Page, Seconds, Never, Bearer;
     + feed
 }
 
@@ -103,10 +103,10 @@ fn find(api: &Api, asked: &Asked, name: &str) -> Result<DeviceGroup, Problem> {
 }
 
 /// List device groups
-#[describe(tag = "policies", operation_id = "list_groups",
+#[describe(tag = "policies",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<GroupView>)))]
-async fn list(api: Api, headers: HeaderMap, request: ListRequest) -> Reply {
+async fn list_groups(api: Api, headers: HeaderMap, request: ListRequest) -> Reply {
     let origin = api.console_origin(&headers);
     let view = api.view(&request.asked);
     request.answer(
@@ -160,10 +160,15 @@ fn answer(
 /// Create a device group and its token
 ///
 /// The token can read this group's feed and nothing else. Returns 409 below apply version 3.
-#[describe(tag = "policies", operation_id = "create_group",
+#[describe(tag = "policies",
     request_body = NewGroup,
     responses((status = 201, body = GroupView)))]
-async fn create(api: Api, headers: HeaderMap, asked: Asked, Body(new): Body<NewGroup>) -> Reply {
+async fn create_group(
+    api: Api,
+    headers: HeaderMap,
+    asked: Asked,
+    Body(new): Body<NewGroup>,
+) -> Reply {
     let is_plain =
         new.name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
     if !is_plain || !(1..=NAME_LENGTH_MAX).contains(&new.name.len()) {
@@ -213,11 +218,11 @@ async fn create(api: Api, headers: HeaderMap, asked: Asked, Body(new): Body<NewG
 }
 
 /// Extend or replace a group's token
-#[describe(tag = "policies", operation_id = "renew_group",
+#[describe(tag = "policies",
     request_body = RenewGroup,
     params(("name" = String, Path, description = "Group name.")),
     responses((status = 200, body = GroupView)))]
-async fn renew(
+async fn renew_group(
     api: Api,
     Path(name): Path<String>,
     headers: HeaderMap,
@@ -234,10 +239,10 @@ async fn renew(
 }
 
 /// Delete a device group and revoke its token
-#[describe(tag = "policies", operation_id = "delete_group",
+#[describe(tag = "policies",
     params(("name" = String, Path, description = "Group name.")),
     responses((status = 204, description = "The group is deleted.")))]
-async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn delete_group(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     api.catch_up().await?;
     let change = GroupChange::Remove(find(&api, &asked, &name)?.settings);
     Ok(applied_at(commit(&api, &asked, change, "").await?, StatusCode::NO_CONTENT.into_response()))

@@ -24,9 +24,9 @@ mod verdict;
 mod view;
 
 operations! {
-    GET "/api/v1/policies" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/policies/{name}" => get: SEE, Sites, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/policies/{name}" => remove: ALLOW, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/policies" => list_policies: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/policies/{name}" => get_policy: SEE, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/policies/{name}" => delete_policy: ALLOW, Tenant, Page, Seconds, Never, Bearer;
     + answers, blocked, combine, consequences, exempt, export, propose, respond, review, revisions, rollout, set, simulate, verdict
 }
 
@@ -53,12 +53,12 @@ async fn save(
 /// List segmentation policies, virtual patches and blocks
 ///
 /// Sorted by name, without their definitions.
-#[describe(tag = "policies", operation_id = "list_policies",
+#[describe(tag = "policies",
     params(("device" = Option<String>, Query, description = "Only those that apply to the device with this ID."),
         ("peer" = Option<String>, Query, description = "Only those whose entries, bindings or approved rules name an address of the device with this ID."),
         FullPageParameters, ReadParameters),
     responses((status = 200, body = List<PolicyView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_policies(api: Api, request: ListRequest) -> Reply {
     let parameters = request.asked.parameters();
     let state = api.view(&request.asked);
     let mut policies = match parameters.read("device")? {
@@ -77,12 +77,12 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Get a policy with its definition and its status at each site
-#[describe(tag = "policies", operation_id = "get_policy",
+#[describe(tag = "policies",
     params(("name" = String, Path, description = "Policy name."),
         ("revision" = Option<u64>, Query, description = "Revision; by default the latest."),
         ReadParameters),
     responses((status = 200, body = PolicyView)))]
-async fn get(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn get_policy(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let policy = api.policy(&asked, &name, parameters.read("revision")?)?;
@@ -93,10 +93,10 @@ async fn get(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
 /// Delete a segmentation policy
 ///
 /// A deployed policy must be withdrawn first. Returns 409 at apply version 1.
-#[describe(tag = "policies", operation_id = "delete_policy",
+#[describe(tag = "policies",
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 204, description = "The policy is deleted.")))]
-async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn delete_policy(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     api.prepare_policies(&asked).await?;
     let index = api.change_policy(&asked, (&name, None), Step::Save(None), "").await?;
     api.forget_policy(&asked, &name).await?;

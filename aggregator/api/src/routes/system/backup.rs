@@ -24,11 +24,11 @@ use crate::routes::access::audit;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/cluster/snapshot" => save: RUN, Cluster, Page, Seconds, ByHandler, Bearer;
+    GET "/api/v1/cluster/snapshot" => save_snapshot: RUN, Cluster, Page, Seconds, ByHandler, Bearer;
     GET "/api/v1/cluster/archive" => save_archive: RUN, Cluster, Page, Seconds, ByHandler, Bearer;
     GET "/api/v1/cluster/rollups" => save_rollups: RUN, Cluster, Page, Seconds, ByHandler, Bearer;
     GET "/api/v1/cluster/audit" => save_audit: RUN, Cluster, Page, Seconds, ByHandler, Bearer;
-    POST "/api/v1/cluster/backups" => report: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/backups" => report_backup: RUN, Cluster, Page, Seconds, Never, Bearer;
 }
 
 /// Download a snapshot for backup
@@ -39,7 +39,7 @@ operations! {
 #[describe(tag = "cluster", operation_id = "save",
     params(ReadParameters),
     responses((status = 200, body = String, content_type = "application/octet-stream")))]
-async fn save(api: Api, asked: Asked) -> Reply {
+async fn save_snapshot(api: Api, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     api.freshen(&asked, Consistency::Local).await?;
     let index = parameters.read("min_index")?.unwrap_or(0);
@@ -53,7 +53,7 @@ async fn save(api: Api, asked: Asked) -> Reply {
 /// Download the traffic rollups for backup
 ///
 /// Returns the rollups of the node serving the request, for all tenants, as one checksummed file.
-#[describe(tag = "cluster", operation_id = "save_rollups",
+#[describe(tag = "cluster",
     params(ReadParameters),
     responses((status = 200, body = String, content_type = "application/octet-stream")))]
 async fn save_rollups(api: Api, asked: Asked) -> Reply {
@@ -76,7 +76,7 @@ async fn save_rollups(api: Api, asked: Asked) -> Reply {
 /// Download the older audit log for backup
 ///
 /// Returns the entries that a snapshot no longer holds, for all tenants, as one checksummed file.
-#[describe(tag = "cluster", operation_id = "save_audit",
+#[describe(tag = "cluster",
     params(ReadParameters),
     responses((status = 200, body = String, content_type = "application/octet-stream"),
         (status = 204, description = "A snapshot holds the whole audit log.")))]
@@ -103,7 +103,7 @@ async fn save_audit(api: Api, asked: Asked) -> Reply {
 ///
 /// Returns the oldest file with entries from `from` through `through` that the node serving the
 /// request has, for all tenants. The file states its own range and has checksums.
-#[describe(tag = "cluster", operation_id = "save_archive",
+#[describe(tag = "cluster",
     params(
         ("from" = Option<u64>, Query, description = "First wanted log index; 0 by default."),
         ("through" = Option<u64>, Query, description = "Last wanted log index. The node \
@@ -143,9 +143,13 @@ async fn save_archive(api: Api, asked: Asked) -> Reply {
 /// Report the outcome of a scheduled backup
 ///
 /// A failure, or no further report within `max_age`, raises the finding `backup-failing`.
-#[describe(tag = "cluster", operation_id = "report_backup",
+#[describe(tag = "cluster",
     request_body = BackupReport, responses((status = 204, description = "The outcome is recorded.")))]
-async fn report(api: Api, asked: Asked, body::Body(body): body::Body<BackupReport>) -> Reply {
+async fn report_backup(
+    api: Api,
+    asked: Asked,
+    body::Body(body): body::Body<BackupReport>,
+) -> Reply {
     let age = wardmesh_common::time::span(&body.max_age).filter(|age| !age.is_zero());
     let age =
         age.ok_or_else(|| Problem::field("/max_age", "'max_age' must be a duration such as 26h"))?;

@@ -6,14 +6,14 @@ use wardmesh_model::system::capacity::{Capacity, TableUsage};
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/capacity" => capacity: SEE, Cluster, Page, Seconds, Never, Bearer;
+    GET "/api/v1/capacity" => get_capacity: SEE, Cluster, Page, Seconds, Never, Bearer;
 }
 
 /// Get the fill of each bounded table
-#[describe(tag = "cluster", operation_id = "get_capacity",
+#[describe(tag = "cluster",
     params(ReadParameters),
     responses((status = 200, body = Capacity)))]
-async fn capacity(api: Api, asked: Asked) -> Reply {
+async fn get_capacity(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     api.read_pinned(asked, move |state, _| {
         let view = |one: Usage| TableUsage {

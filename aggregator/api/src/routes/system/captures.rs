@@ -16,15 +16,15 @@ const POLL: Duration = Duration::from_millis(100);
 const POLLS_MAX: usize = 200;
 
 operations! {
-    GET "/api/v1/captures" => support: RUN, Cluster, Page, Seconds, Never, Bearer;
-    POST "/api/v1/captures" => import: RUN, Cluster, Page, Seconds, Never, Bearer;
+    GET "/api/v1/captures" => get_capture_support: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/captures" => import_capture: RUN, Cluster, Page, Seconds, Never, Bearer;
 }
 
 /// Ask whether this node takes captures
-#[describe(tag = "sensors", operation_id = "get_capture_support",
+#[describe(tag = "sensors",
     params(ReadParameters),
     responses((status = 200, body = CaptureSupport)))]
-async fn support(api: Api, asked: Asked) -> Reply {
+async fn get_capture_support(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let support = CaptureSupport { accepted: folder(&api).is_some(), site: own_site(&api) };
     Ok(fresh.one(api.view(&asked).applied(), support))
@@ -44,11 +44,11 @@ fn folder(api: &Api) -> Option<&Path> {
 /// Import a capture file
 ///
 /// The built-in sensor reads it, and then deletes it.
-#[describe(tag = "sensors", operation_id = "import_capture",
+#[describe(tag = "sensors",
     params(("site" = Option<String>, Query, description = "Refuse the capture unless this is the built-in sensor's site.")),
     request_body(description = "A pcap or pcapng file of at most 50 MiB.", content((String = "application/octet-stream"))),
     responses((status = 200, body = CaptureImport)))]
-async fn import(
+async fn import_capture(
     api: Api,
     asked: Asked,
     Upload(bytes): Upload,

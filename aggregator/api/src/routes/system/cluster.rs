@@ -18,9 +18,9 @@ use crate::query::format::{hex, millis};
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/cluster" => cluster: SEE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/cluster/init" => init: RULE, Cluster, Page, Seconds, Never, Bearer;
-    GET "/api/v1/cluster/members" => members: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/cluster" => get_cluster: SEE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/init" => init_cluster: RULE, Cluster, Page, Seconds, Never, Bearer;
+    GET "/api/v1/cluster/members" => list_members: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 pub(crate) fn backup_view(LatestBackup { at, bytes, index }: LatestBackup) -> BackupView {
@@ -56,7 +56,7 @@ pub(crate) fn member_view(member: Member) -> MemberView {
                 index, which is equal on all nodes. A node retains its latest 1,024 digests."),
         ReadParameters),
     responses((status = 200, body = ClusterView)))]
-async fn cluster(api: Api, asked: Asked) -> Reply {
+async fn get_cluster(api: Api, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let wanted = parameters.one("digest_at")?;
     let fresh = api.freshen(&asked, Consistency::Local).await?;
@@ -124,7 +124,7 @@ fn member_status_view(status: MemberStatus, committed: u64) -> MemberStatusView 
 #[describe(tag = "cluster", operation_id = "members",
     params(ReadParameters),
     responses((status = 200, body = List<MemberStatusView>)))]
-async fn members(api: Api, asked: Asked) -> Reply {
+async fn list_members(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Local).await?;
     let committed = api.backend.status().committed;
     let members = api.backend.members().await;
@@ -145,7 +145,7 @@ const NO_TOKEN: &str = "If an earlier init ended without showing the admin token
 #[describe(tag = "cluster", operation_id = "init",
     request_body = NewCluster,
     responses((status = 201, body = ClusterFounded)))]
-async fn init(api: Api, asked: Asked, Body(new): Body<NewCluster>) -> Reply {
+async fn init_cluster(api: Api, asked: Asked, Body(new): Body<NewCluster>) -> Reply {
     let request = InitRequest { expect: new.expect, seeds: new.seeds };
     let founded = api.backend.initialise(request).await.map_err(|error| {
         let detail = format!("{error}.");

@@ -15,11 +15,11 @@ use crate::query::system::connectors;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/connectors" => list: INTEGRATE, Tenant, Page, Seconds, List, Bearer;
-    POST "/api/v1/connectors" => add: RULE, Tenant, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/connectors/{name}" => remove: RULE, Tenant, Page, Seconds, Never, Bearer;
-    POST "/api/v1/connectors/{name}/test" => preview: RUN, Tenant, Page, Minutes, Never, Bearer;
-    POST "/api/v1/connectors/{name}/sync" => request: RUN, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/connectors" => list_connectors: INTEGRATE, Tenant, Page, Seconds, List, Bearer;
+    POST "/api/v1/connectors" => add_connector: RULE, Tenant, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/connectors/{name}" => remove_connector: RULE, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/connectors/{name}/test" => test_connector: RUN, Tenant, Page, Minutes, Never, Bearer;
+    POST "/api/v1/connectors/{name}/sync" => sync_connector: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
 fn connector_view(api: &Api, connector: &Connector) -> ConnectorView {
@@ -117,10 +117,10 @@ fn find(api: &Api, asked: &Asked, name: &str) -> Result<Connector, Problem> {
 }
 
 /// List connectors
-#[describe(tag = "devices", operation_id = "list_connectors",
+#[describe(tag = "devices",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<ConnectorView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_connectors(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
     request.answer(
         &view,
@@ -134,10 +134,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 ///
 /// Checks the settings and this node's secret files, without contacting the source. The first sync is due after one interval.
 /// Returns 409 before apply version 3, and for a ticket system or a feed before 5.
-#[describe(tag = "devices", operation_id = "add_connector",
+#[describe(tag = "devices",
     request_body = NewConnector,
     responses((status = 201, body = ConnectorView)))]
-async fn add(api: Api, asked: Asked, Body(mut new): Body<NewConnector>) -> Reply {
+async fn add_connector(api: Api, asked: Asked, Body(mut new): Body<NewConnector>) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let invalid = |cause: String| Problem::new(&kinds::INVALID_BODY, cause);
     let replaces = new.replace;
@@ -191,10 +191,10 @@ async fn add(api: Api, asked: Asked, Body(mut new): Body<NewConnector>) -> Reply
 /// Remove a connector
 ///
 /// Its equipment list, networks and tickets stay. A threat feed's hunt ends.
-#[describe(tag = "devices", operation_id = "remove_connector",
+#[describe(tag = "devices",
     params(("name" = String, Path, description = "Connector name.")),
     responses((status = 204, description = "The connector is removed.")))]
-async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn remove_connector(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     api.bind_secrets().await?;
     let removed = commit(
         &api,
@@ -213,10 +213,10 @@ async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
 /// Preview a sync
 ///
 /// The node serving the request reads the source, and changes nothing on either side.
-#[describe(tag = "devices", operation_id = "test_connector",
+#[describe(tag = "devices",
     params(("name" = String, Path, description = "Connector name.")),
     responses((status = 200, body = SyncResult)))]
-async fn preview(
+async fn test_connector(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,
@@ -237,11 +237,11 @@ async fn preview(
 /// Request a sync
 ///
 /// The leader runs it. The connector's `status` is `running` until it ends.
-#[describe(tag = "devices", operation_id = "sync_connector",
+#[describe(tag = "devices",
     params(("name" = String, Path, description = "Connector name."),
         ("allow_removals" = Option<bool>, Query, description = "Remove the missing entries, even if the source looks incomplete. A threat feed is read again from its start.")),
     responses((status = 202, description = "The sync is due.")))]
-async fn request(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn sync_connector(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let allows = asked.parameters().read("allow_removals")?.unwrap_or(false);
     let (receipt, index) =
         api.decide(&asked, String::new(), Intent::RequestSync((name.clone(), allows))).await?;

@@ -14,8 +14,8 @@ const CONTACTS_MAX: usize = 25;
 const TEXT_MAX: usize = 120;
 
 operations! {
-    GET "/api/v1/sites/{id}/contacts" => get: SEE, Sites, Page, Seconds, Never, Bearer;
-    PUT "/api/v1/sites/{id}/contacts" => set: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/sites/{id}/contacts" => get_site_contacts: SEE, Sites, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/sites/{id}/contacts" => set_site_contacts: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn site_contact(contact: &Contact) -> SiteContact {
@@ -61,10 +61,10 @@ fn is_email(text: &str) -> bool {
 }
 
 /// Get a site's contacts
-#[describe(tag = "sites", operation_id = "get_site_contacts",
+#[describe(tag = "sites",
     params(("id" = String, Path, description = "Site ID."), ReadParameters),
     responses((status = 200, body = SiteContacts)))]
-async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_site_contacts(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let view = api.view(&asked);
     let contacts = contacts_at(&view, &id)?;
@@ -72,11 +72,11 @@ async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 }
 
 /// Replace a site's contacts
-#[describe(tag = "sites", operation_id = "set_site_contacts",
+#[describe(tag = "sites",
     params(("id" = String, Path, description = "Site ID.")),
     request_body = SiteContacts,
     responses((status = 200, body = SiteContacts)))]
-async fn set(
+async fn set_site_contacts(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

@@ -6,13 +6,13 @@ use crate::http::permits::{OVERSEE, Permit, Reach};
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/faults" => show: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/faults" => get_faults: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Get the failed checks and the warnings
-#[describe(tag = "cluster", operation_id = "get_faults",
+#[describe(tag = "cluster",
     params(ReadParameters), responses((status = 200, body = Faults)))]
-async fn show(api: Api, asked: Asked) -> Reply {
+async fn get_faults(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Local).await?;
     let now = fresh.now(&api.view(&asked));
     let mut faults = api.faults(&asked.principal, now);

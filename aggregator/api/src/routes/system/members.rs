@@ -18,13 +18,13 @@ use crate::routes::prelude::*;
 const SNAPSHOT_PATIENCE: std::time::Duration = std::time::Duration::from_secs(25);
 
 operations! {
-    POST "/api/v1/cluster/members" => add: RUN, Cluster, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/cluster/members/{id}" => remove: RUN, Cluster, Page, Seconds, Never, Bearer;
-    POST "/api/v1/cluster/members/{id}/promote" => promote: RUN, Cluster, Page, Seconds, Never, Bearer;
-    POST "/api/v1/cluster/members/{id}/replace" => replace: RUN, Cluster, Page, Seconds, Never, Bearer;
-    POST "/api/v1/cluster/snapshot" => snapshot: RUN, Cluster, Page, Seconds, Never, Bearer;
-    POST "/api/v1/cluster/transfer-leader" => transfer: RUN, Cluster, Page, Seconds, Never, Bearer;
-    POST "/api/v1/cluster/upgrade" => upgrade: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/members" => add_member: RUN, Cluster, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/cluster/members/{id}" => remove_member: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/members/{id}/promote" => promote_member: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/members/{id}/replace" => replace_member: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/snapshot" => take_snapshot: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/transfer-leader" => transfer_leader: RUN, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/cluster/upgrade" => upgrade_cluster: RUN, Cluster, Page, Seconds, Never, Bearer;
 }
 
 /// Add a node to the cluster
@@ -36,7 +36,7 @@ operations! {
     responses((status = 201, body = MemberChangedView),
         (status = 202, body = MemberChangedView,
             description = "The node is a learner and still catching up; promote it later.")))]
-async fn add(api: Api, asked: Asked, Body(new): Body<NewMember>) -> Reply {
+async fn add_member(api: Api, asked: Asked, Body(new): Body<NewMember>) -> Reply {
     let NewMember { address, voter } = new;
     let change = MemberChange::Add { address: checked(address)?, voter };
     let wanted = if voter { MemberRole::Voter } else { MemberRole::Learner };
@@ -46,12 +46,12 @@ async fn add(api: Api, asked: Asked, Body(new): Body<NewMember>) -> Reply {
 /// Remove a cluster member permanently
 ///
 /// The node ID cannot be reused. A leader transfers leadership first.
-#[describe(tag = "cluster", operation_id = "remove_member",
+#[describe(tag = "cluster",
     params(("id" = u64, Path, description = "Node ID."),
         ("force" = Option<bool>, Query,
             description = "Remove even if no majority of the remaining voters is reachable.")),
     responses((status = 200, body = MemberChangedView)))]
-async fn remove(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn remove_member(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let force = asked.parameters().read::<bool>("force")?.unwrap_or(false);
     let change = MemberChange::Remove { node: node(&id)?, force };
     changed((&api, &asked), change, (MemberRole::Removed, StatusCode::OK)).await
@@ -62,7 +62,7 @@ async fn remove(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     params(("id" = u64, Path, description = "Node ID.")),
     responses((status = 200, body = MemberChangedView),
         (status = 202, body = MemberChangedView, description = "The learner is still catching up.")))]
-async fn promote(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn promote_member(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let change = MemberChange::Promote(node(&id)?);
     changed((&api, &asked), change, (MemberRole::Voter, StatusCode::OK)).await
 }
@@ -76,7 +76,7 @@ async fn promote(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     responses((status = 200, body = MemberChangedView, description = "The replacement node."),
         (status = 202, body = MemberChangedView,
             description = "The replacement is a learner and still catching up; retry later.")))]
-async fn replace(
+async fn replace_member(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,
@@ -90,7 +90,7 @@ async fn replace(
 #[describe(tag = "cluster", operation_id = "transfer",
     request_body = Transfer,
     responses((status = 200, body = MemberChangedView, description = "The new leader.")))]
-async fn transfer(api: Api, asked: Asked, Body(Transfer { to }): Body<Transfer>) -> Reply {
+async fn transfer_leader(api: Api, asked: Asked, Body(Transfer { to }): Body<Transfer>) -> Reply {
     let change = MemberChange::Transfer(to);
     changed((&api, &asked), change, (MemberRole::Leader, StatusCode::OK)).await
 }
@@ -100,7 +100,7 @@ async fn transfer(api: Api, asked: Asked, Body(Transfer { to }): Body<Transfer>)
 /// Runs on the node serving the request, within its log retention settings.
 #[describe(tag = "cluster", operation_id = "snapshot",
     responses((status = 200, body = SnapshotBuilt)))]
-async fn snapshot(api: Api, _: Asked) -> Reply {
+async fn take_snapshot(api: Api, _: Asked) -> Reply {
     let index = built(&api, api.backend.snapshot()).await?;
     let node_id = api.backend.status().node_id;
     Ok(Json(SnapshotBuilt { node_id, index }).into_response())
@@ -125,7 +125,7 @@ pub(super) async fn built<T>(
 /// member runs an older build or is unreachable.
 #[describe(tag = "cluster", operation_id = "upgrade",
     responses((status = 200, body = Upgraded)))]
-async fn upgrade(api: Api, asked: Asked) -> Reply {
+async fn upgrade_cluster(api: Api, asked: Asked) -> Reply {
     let was = api.view(&asked).apply_version();
     let mut index = 0;
     if was < newest_version() {

@@ -23,7 +23,7 @@ operations! {
 /// Check liveness
 ///
 /// Checks only that the process responds, so a node waiting for its peers is not restarted.
-#[describe(tag = "probes", operation_id = "livez",
+#[describe(tag = "probes",
     responses((status = 200, body = String, content_type = "text/plain")))]
 async fn livez() -> &'static str {
     "ok\n"
@@ -33,7 +33,7 @@ async fn livez() -> &'static str {
 ///
 /// A node is ready when it knows a leader, has caught up once since starting and has a usable
 /// volume. With 5,000 devices or more, it first builds its search index, for at most a minute.
-#[describe(tag = "probes", operation_id = "readyz",
+#[describe(tag = "probes",
     params(("verbose" = Option<bool>, Query, allow_reserved,
         description = "Print one line per check. The value is optional.")),
     responses((status = 200, body = String, content_type = "text/plain"),
@@ -64,7 +64,7 @@ async fn readyz(api: Api, asked: Asked) -> Reply {
 /// Check that startup has finished
 ///
 /// Succeeds once the node has opened its files and bound its ports.
-#[describe(tag = "probes", operation_id = "startupz",
+#[describe(tag = "probes",
     responses((status = 200, body = String, content_type = "text/plain"),
         (status = 503, body = String, content_type = "text/plain")))]
 async fn startupz(api: Api) -> Response {
@@ -75,7 +75,7 @@ async fn startupz(api: Api) -> Response {
 }
 
 /// Get Prometheus metrics (OpenMetrics 1.0)
-#[describe(tag = "probes", operation_id = "metrics",
+#[describe(tag = "probes",
     responses((status = 200, body = String,
         content_type = "application/openmetrics-text; version=1.0.0; charset=utf-8")))]
 async fn metrics(api: Api) -> Reply {

@@ -16,26 +16,26 @@ use crate::routes::system::sensors::view::{sensor_view, watermark_view};
 mod view;
 
 operations! {
-    GET "/api/v1/sensors" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/sensors" => enrol: RUN, Sites, Page, Seconds, Never, Bearer;
-    GET "/api/v1/sensors/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
-    GET "/api/v1/sensors/{id}/watermark" => watermark: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/sensors/{id}/revoke" => revoke: RUN, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/sensors/{id}/quarantine" => quarantine: RUN, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/sensors/{id}/approve" => approve: RUN, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/sensors" => list_sensors: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/sensors" => enrol_sensor: RUN, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/sensors/{id}" => get_sensor: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/sensors/{id}/watermark" => get_sensor_watermark: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/sensors/{id}/revoke" => revoke_sensor: RUN, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/sensors/{id}/quarantine" => quarantine_sensor: RUN, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/sensors/{id}/approve" => approve_sensor: RUN, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// List sensors
 ///
 /// Sorted by ID.
-#[describe(tag = "sensors", operation_id = "list_sensors",
+#[describe(tag = "sensors",
     params(
         ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("state" = inline(Option<Vec<SensorStates>>), Query,
             description = "Filter by sensor status. `enrolled` means that no data has arrived yet."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<SensorView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_sensors(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let sites = parameters.all_read::<SiteId>("site")?;
@@ -59,10 +59,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Get a sensor
-#[describe(tag = "sensors", operation_id = "get_sensor",
+#[describe(tag = "sensors",
     params(("id" = String, Path, description = "Sensor UUID."), ReadParameters),
     responses((status = 200, body = SensorView)))]
-async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_sensor(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let state = api.view(&asked);
     let view = sensor_view(&state, find(&state, &id)?, fresh.now(&state));
@@ -76,7 +76,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 #[describe(tag = "sensors", operation_id = "watermark",
     params(("id" = String, Path, description = "Sensor UUID."), ReadParameters),
     responses((status = 200, body = List<WatermarkView>)))]
-async fn watermark(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_sensor_watermark(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let state = api.view(&asked);
     let marks = find(&state, &id)?.epochs.watermarks();
@@ -94,7 +94,7 @@ fn find<'a>(state: &'a View<'_>, id: &str) -> Result<&'a Sensor, Problem> {
 #[describe(tag = "sensors", operation_id = "enrol",
     request_body = NewSensor,
     responses((status = 201, body = SensorEnrolled)))]
-async fn enrol(api: Api, asked: Asked, Body(new): Body<NewSensor>) -> Reply {
+async fn enrol_sensor(api: Api, asked: Asked, Body(new): Body<NewSensor>) -> Reply {
     let sensor = new.sensor.parse().map_err(|cause| Problem::field("/sensor", cause))?;
     let site = new.site.parse().map_err(|cause| Problem::field("/site", cause))?;
     let enrol = Enrol { sensor, tenant: asked.principal.tenant.clone(), site, name: new.name };
@@ -107,10 +107,10 @@ async fn enrol(api: Api, asked: Asked, Body(new): Body<NewSensor>) -> Reply {
 /// Revoke a sensor permanently
 ///
 /// Data already received is kept.
-#[describe(tag = "sensors", operation_id = "revoke_sensor",
+#[describe(tag = "sensors",
     params(("id" = String, Path, description = "Sensor UUID.")),
     responses((status = 200, body = SensorRevoked)))]
-async fn revoke(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn revoke_sensor(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let sensor = find(&api.view(&asked), &id)?.id;
     let index = api.propose(&asked, Action::Revoke(sensor)).await?;
@@ -124,7 +124,7 @@ async fn revoke(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 #[describe(tag = "sensors", operation_id = "quarantine",
     params(("id" = String, Path, description = "Sensor UUID.")),
     responses((status = 204, description = "The sensor is quarantined.")))]
-async fn quarantine(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn quarantine_sensor(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     api.confine(&asked, &id, Intent::Quarantine).await
 }
 
@@ -132,7 +132,7 @@ async fn quarantine(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 #[describe(tag = "sensors", operation_id = "approve",
     params(("id" = String, Path, description = "Sensor UUID.")),
     responses((status = 204, description = "The sensor is approved.")))]
-async fn approve(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn approve_sensor(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     api.confine(&asked, &id, Intent::Approve).await
 }
 

@@ -25,17 +25,17 @@ const STEPS: [&str; 15] = [
 ];
 
 operations! {
-    GET "/api/v1/setup" => show: RULE, Tenant, Page, Seconds, Never, Bearer;
-    PUT "/api/v1/setup" => skip: RULE, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/setup" => get_setup: RULE, Tenant, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/setup" => skip_setup_steps: RULE, Tenant, Page, Seconds, Never, Bearer;
     POST "/api/v1/setup/machine" => change_machine: RULE, Cluster, Page, Seconds, Never, Bearer;
-    POST "/api/v1/setup/backup-key" => backup_key: RULE, Cluster, Page, Seconds, Never, Bearer;
-    POST "/api/v1/setup/recovery-file" => recovery_file: RULE, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/setup/backup-key" => download_backup_key: RULE, Cluster, Page, Seconds, Never, Bearer;
+    POST "/api/v1/setup/recovery-file" => download_recovery_file: RULE, Cluster, Page, Seconds, Never, Bearer;
 }
 
 /// Get the state of the set-up
-#[describe(tag = "cluster", operation_id = "get_setup",
+#[describe(tag = "cluster",
     params(ReadParameters), responses((status = 200, body = Setup)))]
-async fn show(api: Api, asked: Asked) -> Reply {
+async fn get_setup(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let machine = api.backend.machine().filter(|_| asked.principal.runs_the_cluster());
     let machine = aside(move || machine.map(|machine| machine.status())).await?;
@@ -46,9 +46,13 @@ async fn show(api: Api, asked: Asked) -> Reply {
 }
 
 /// Set the skipped steps of the set-up
-#[describe(tag = "cluster", operation_id = "skip_setup_steps",
+#[describe(tag = "cluster",
     request_body = SetupSkips, responses((status = 204, description = "The steps are stored.")))]
-async fn skip(api: Api, asked: Asked, Body(SetupSkips { skipped }): Body<SetupSkips>) -> Reply {
+async fn skip_setup_steps(
+    api: Api,
+    asked: Asked,
+    Body(SetupSkips { skipped }): Body<SetupSkips>,
+) -> Reply {
     if let Some(other) = skipped.iter().find(|step| !STEPS.contains(&step.as_str())) {
         return Err(Problem::field(
             "/skipped",
@@ -67,7 +71,7 @@ async fn skip(api: Api, asked: Asked, Body(SetupSkips { skipped }): Body<SetupSk
 ///
 /// Applies to the node that serves the request. A secret is written to a file there, and to no log.
 /// A change is tested before it is stored, and its outcome is audited.
-#[describe(tag = "cluster", operation_id = "change_machine",
+#[describe(tag = "cluster",
     request_body = MachineChange, responses((status = 200, body = MachineStatus)))]
 async fn change_machine(
     api: Api,
@@ -80,17 +84,17 @@ async fn change_machine(
 /// Download the private key that serve made for its backups
 ///
 /// Needs a console session with a second factor. Returns 409 after the change `backup_key_saved`.
-#[describe(tag = "cluster", operation_id = "download_backup_key",
+#[describe(tag = "cluster",
     responses((status = 200, content((Vec<u8> = "application/octet-stream")))))]
-async fn backup_key(api: Api, asked: Asked) -> Reply {
+async fn download_backup_key(api: Api, asked: Asked) -> Reply {
     Ok(api.download_backup_key(&asked).await?.into_bytes().into_response())
 }
 
 /// Download the encrypted recovery file of serve
 ///
 /// Needs a console session with a second factor, and raises the finding `recovery-file-access`.
-#[describe(tag = "cluster", operation_id = "download_recovery_file",
+#[describe(tag = "cluster",
     responses((status = 200, content((Vec<u8> = "application/octet-stream")))))]
-async fn recovery_file(api: Api, asked: Asked) -> Reply {
+async fn download_recovery_file(api: Api, asked: Asked) -> Reply {
     Ok(api.download_recovery_file(&asked).await?.into_response())
 }

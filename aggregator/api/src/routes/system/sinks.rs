@@ -20,11 +20,11 @@ use crate::http::choices::not_among;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/sinks" => list: OVERSEE, Tenant, Page, Seconds, List, Bearer;
-    POST "/api/v1/sinks" => add: RULE, Tenant, Page, Minutes, Never, Bearer;
-    PATCH "/api/v1/sinks/{name}" => change: RULE, Tenant, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/sinks/{name}" => remove: RULE, Tenant, Page, Seconds, Never, Bearer;
-    POST "/api/v1/sinks/{name}/test" => send_test: RULE, Tenant, Page, Minutes, Never, Bearer;
+    GET "/api/v1/sinks" => list_sinks: OVERSEE, Tenant, Page, Seconds, List, Bearer;
+    POST "/api/v1/sinks" => add_sink: RULE, Tenant, Page, Minutes, Never, Bearer;
+    PATCH "/api/v1/sinks/{name}" => change_sink: RULE, Tenant, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/sinks/{name}" => remove_sink: RULE, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/sinks/{name}/test" => test_sink: RULE, Tenant, Page, Minutes, Never, Bearer;
 }
 
 /// A test answers within this time, before a client's default timeout.
@@ -131,10 +131,10 @@ fn find<'a>(view: &'a View<'_>, name: &str) -> Result<&'a Sink, Problem> {
 }
 
 /// List sinks and the state of their delivery
-#[describe(tag = "notifications", operation_id = "list_sinks",
+#[describe(tag = "notifications",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<SinkView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_sinks(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
     request.answer(
         &view,
@@ -147,10 +147,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Add a sink
 ///
 /// Checks the settings and this node's secret files. It contacts the destination only with `test`.
-#[describe(tag = "notifications", operation_id = "add_sink",
+#[describe(tag = "notifications",
     request_body = NewSink,
     responses((status = 201, body = SinkView)))]
-async fn add(api: Api, asked: Asked, Body(mut new): Body<NewSink>) -> Reply {
+async fn add_sink(api: Api, asked: Asked, Body(mut new): Body<NewSink>) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let invalid = |cause: String| Problem::new(&kinds::INVALID_BODY, cause);
     let secret = new.secret.take();
@@ -229,10 +229,10 @@ fn replacement(settings: Settings) -> AddSink {
 /// Change or copy a sink
 ///
 /// Its destination, secret and backlog stay.
-#[describe(tag = "notifications", operation_id = "change_sink",
+#[describe(tag = "notifications",
     params(("name" = String, Path, description = "Name of the sink.")),
     request_body = SinkChange, responses((status = 201, body = SinkView)))]
-async fn change(
+async fn change_sink(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,
@@ -297,10 +297,10 @@ async fn store(api: &Api, asked: &Asked, add: AddSink, trial_secret: Option<Stri
 }
 
 /// Remove a sink and drop its backlog
-#[describe(tag = "notifications", operation_id = "remove_sink",
+#[describe(tag = "notifications",
     params(("name" = String, Path, description = "Sink name.")),
     responses((status = 204, description = "The sink is removed.")))]
-async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn remove_sink(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     api.bind_secrets().await?;
     let (receipt, index) =
         api.decide(&asked, String::new(), Intent::RemoveSink(name.clone())).await?;
@@ -311,10 +311,10 @@ async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
 /// Send a test message to a sink
 ///
 /// The node serving the request sends it once, regardless of the sink's filters and backlog.
-#[describe(tag = "notifications", operation_id = "test_sink",
+#[describe(tag = "notifications",
     params(("name" = String, Path, description = "Sink name.")),
     responses((status = 200, body = SinkTest)))]
-async fn send_test(
+async fn test_sink(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,

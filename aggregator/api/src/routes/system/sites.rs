@@ -10,8 +10,8 @@ use crate::routes::prelude::*;
 mod lifetime;
 
 operations! {
-    GET "/api/v1/sites" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/sites" => define: RUN, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/sites" => list_sites: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/sites" => define_site: RUN, Tenant, Page, Seconds, Never, Bearer;
     + lifetime
 }
 
@@ -39,10 +39,10 @@ fn site_view(view: &View<'_>, site: &Site, health: &'static str, devices: u64) -
 /// List sites
 ///
 /// Sorted by ID.
-#[describe(tag = "sites", operation_id = "list_sites",
+#[describe(tag = "sites",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<SiteView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_sites(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let after = paging.after(|key| str::from_utf8(key).ok()?.parse::<SiteId>().ok())?;
     let node = api.clone();
@@ -74,7 +74,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 #[describe(tag = "sites", operation_id = "define",
     request_body = NewSite,
     responses((status = 201, body = SiteDefined)))]
-async fn define(api: Api, asked: Asked, Body(new): Body<NewSite>) -> Reply {
+async fn define_site(api: Api, asked: Asked, Body(new): Body<NewSite>) -> Reply {
     let site = new.site.parse::<SiteId>().map_err(|cause| Problem::field("/site", cause))?;
     let id = site.to_string();
     let tenant = asked.principal.tenant.clone();

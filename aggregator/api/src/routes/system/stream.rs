@@ -38,7 +38,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 const CHUNK_CHANGES: usize = 32;
 
 operations! {
-    GET "/api/v1/stream" => stream: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/stream" => stream_changes: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Follow findings, new exposures and audit entries
@@ -46,7 +46,7 @@ operations! {
 /// Sends server-sent events whose `id` is the sequence number in the change feed, which is valid on every node.
 /// A `gap` event names the changes that are no longer retained. The stream ends when the token expires or is
 /// revoked, or when the node stops or loses its leader.
-#[describe(tag = "notifications", operation_id = "stream_changes",
+#[describe(tag = "notifications",
     params(("topics" = inline(Option<Vec<Topics>>), Query, description = "Topics, repeated or separated by commas. \
             The default is all that the caller may read."),
         ("min_severity" = inline(Option<Severities>), Query, description = "Omit less severe findings and exposures."),
@@ -58,7 +58,7 @@ operations! {
         ("Last-Event-ID" = Option<u64>, Header, description = "Resume after this event. Overrides `after` and `since`."),
         ReadParameters),
     responses((status = 200, body = String, content_type = "text/event-stream", description = "The events.")))]
-async fn stream(
+async fn stream_changes(
     api: Api,
     asked: Asked,
     draining: Option<Extension<Draining>>,

@@ -17,9 +17,9 @@ const LIFE_DEFAULT: u64 = 3_600;
 const LIFE_MAX: u64 = 30 * 24 * 3_600;
 
 operations! {
-    GET "/api/v1/enrolment-tokens" => list: RUN, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/enrolment-tokens" => create: RUN, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/enrolment-tokens/{id}/withdraw" => withdraw: RUN, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/enrolment-tokens" => list_enrolment_tokens: RUN, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/enrolment-tokens" => create_enrolment_token: RUN, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/enrolment-tokens/{id}/withdraw" => withdraw_enrolment_token: RUN, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn token_view(token: &enrolment::Token, now: Timestamp) -> TokenView {
@@ -42,10 +42,10 @@ fn token_view(token: &enrolment::Token, now: Timestamp) -> TokenView {
 /// List enrolment tokens
 ///
 /// Sorted newest first. Includes spent, expired and revoked tokens.
-#[describe(tag = "sensors", operation_id = "list_enrolment_tokens",
+#[describe(tag = "sensors",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<TokenView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_enrolment_tokens(api: Api, request: ListRequest) -> Reply {
     let state = api.view(&request.asked);
     request.answer(
         &state,
@@ -58,10 +58,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Create a sensor enrolment token
 ///
 /// The response includes the command to run on the sensor host.
-#[describe(tag = "sensors", operation_id = "create_enrolment_token",
+#[describe(tag = "sensors",
     request_body = NewToken,
     responses((status = 201, body = TokenMade)))]
-async fn create(api: Api, asked: Asked, Body(new): Body<NewToken>) -> Reply {
+async fn create_enrolment_token(api: Api, asked: Asked, Body(new): Body<NewToken>) -> Reply {
     let pin = api.backend.certifies().ok_or_else(|| {
         let detail = "No certificate authority (CA) is configured to issue sensor certificates.";
         Problem::new(&kinds::REFUSED, detail).hint(
@@ -116,7 +116,7 @@ fn read(new: NewToken, key: [u8; 32], now: Timestamp) -> Result<Invite, Problem>
 #[describe(tag = "sensors", operation_id = "withdraw",
     params(("id" = u64, Path, description = "Token ID.")),
     responses((status = 204, description = "The token is revoked.")))]
-async fn withdraw(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn withdraw_enrolment_token(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let number = id.parse().map_err(|cause| Problem::parameter("id", cause))?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::Withdraw(number)).await?;
     decided(receipt, "token", id)?;

@@ -6,13 +6,13 @@ use wardmesh_model::system::version::Version;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/version" => version: KNOWN, Sites, Page, Seconds, Never, Bearer;
+    GET "/version" => get_version: KNOWN, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Get the node's version
 #[describe(tag = "probes", operation_id = "version",
     responses((status = 200, body = Version)))]
-async fn version() -> Json<Version> {
+async fn get_version() -> Json<Version> {
     Json(Version {
         name: "wardmesh-aggregator",
         version: env!("CARGO_PKG_VERSION"),

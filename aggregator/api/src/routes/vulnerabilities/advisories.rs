@@ -16,8 +16,8 @@ mod letters;
 mod records;
 
 operations! {
-    GET "/api/v1/advisories" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/advisories/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/advisories" => list_advisories: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/advisories/{id}" => get_advisory: SEE, Sites, Page, Seconds, Never, Bearer;
     + import, letters, records
 }
 
@@ -43,11 +43,11 @@ fn advisory_row(advised: &Advised) -> AdvisoryRow {
 /// List advisories
 ///
 /// Sorted by ID.
-#[describe(tag = "advisories", operation_id = "list_advisories",
+#[describe(tag = "advisories",
     params(("q" = Option<String>, Query, description = "Search IDs, CVEs, titles and products."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<AdvisoryRow>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_advisories(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let query = parameters.one("q")?.unwrap_or_default();
@@ -64,10 +64,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Get an advisory
 ///
 /// Includes affected products and counts of matching devices by site and version.
-#[describe(tag = "advisories", operation_id = "get_advisory",
+#[describe(tag = "advisories",
     params(("id" = String, Path, description = "Advisory ID or CVE."), ReadParameters),
     responses((status = 200, body = AdvisoryDetail)))]
-async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_advisory(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let survey = api.survey(&asked).await?;
     let catalogue = &survey.catalogue;

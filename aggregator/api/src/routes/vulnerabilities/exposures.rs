@@ -25,7 +25,7 @@ pub(super) use models::read_model;
 
 operations! {
     GET "/api/v1/devices/{id}/exposures" => of_device: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/exposures" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/exposures" => list_exposures: SEE, Sites, Page, Seconds, List, Bearer;
     + matrix, models, software, treat
 }
 
@@ -62,7 +62,7 @@ async fn selection(
 ///
 /// Sorted by descending exposure priority, then severity. Includes CMMS entries that no sensor has
 /// seen, unless they are retired. `meta.coverage` counts the devices that could not be checked.
-#[describe(tag = "advisories", operation_id = "list_exposures",
+#[describe(tag = "advisories",
     params(
         ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("advisory" = Option<Vec<String>>, Query, description = "Filter by advisory ID or CVE."),
@@ -74,7 +74,7 @@ async fn selection(
             description = "Filter by exposure status."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<ExposureView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_exposures(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let after = paging.after(Cursor::from_bytes)?;
@@ -113,7 +113,7 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// List a device's exposures
 ///
 /// Sorted by descending exposure priority.
-#[describe(tag = "devices", operation_id = "of_device",
+#[describe(tag = "devices",
     params(("id" = String, Path, description = "Device ID."),
         ("group" = inline(Option<Groupings>), Query, description = "One row for each software with five or more CVEs."),
         ReadParameters),

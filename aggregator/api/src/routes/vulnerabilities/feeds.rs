@@ -14,19 +14,19 @@ mod import;
 pub(super) use import::import;
 
 operations! {
-    GET "/api/v1/feeds" => status: SEE, Sites, Page, Seconds, Never, Bearer;
-    PUT "/api/v1/feeds/{name}" => record: RUN, Tenant, Page, Seconds, Never, Bearer;
-    PUT "/api/v1/feeds/{name}/parts/{part}" => record_part: RUN, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/feeds" => get_feeds: SEE, Sites, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/feeds/{name}" => record_feed_check: RUN, Tenant, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/feeds/{name}/parts/{part}" => record_feed_part: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// Show the age of the vulnerability feeds
 ///
 /// CSAF advisories and recalls are stale after 30 days, the others after 14. A feed is partial from
 /// the start of an update until that is complete.
-#[describe(tag = "advisories", operation_id = "get_feeds",
+#[describe(tag = "advisories",
     params(("cursors" = Option<bool>, Query, description = "Include the recorded cursors."), ReadParameters),
     responses((status = 200, body = Feeds)))]
-async fn status(api: Api, asked: Asked) -> Reply {
+async fn get_feeds(api: Api, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let with_cursors = parameters.read("cursors")?.unwrap_or(false);
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
@@ -56,11 +56,16 @@ async fn status(api: Api, asked: Asked) -> Reply {
 /// Record a check of a feed
 ///
 /// Used by `wardmesh advisories update`. Returns 409 before apply version 3.
-#[describe(tag = "advisories", operation_id = "record_feed_check",
+#[describe(tag = "advisories",
     params(("name" = String, Path, description = "Feed, as in `GET /feeds`.")),
     request_body = FeedCheck,
     responses((status = 200, body = FeedCheck)))]
-async fn record(api: Api, Path(name): Path<String>, asked: Asked, Upload(bytes): Upload) -> Reply {
+async fn record_feed_check(
+    api: Api,
+    Path(name): Path<String>,
+    asked: Asked,
+    Upload(bytes): Upload,
+) -> Reply {
     let feed = find(&name)?;
     let body: FeedCheck = json(&bytes).map_err(|cause| Problem::field("", cause))?;
     let left = (!body.complete).then_some(body.left.unwrap_or(0));
@@ -83,13 +88,13 @@ pub(super) async fn commit(api: &Api, asked: &Asked, intent: Intent) -> Result<u
 /// Record the import of a feed's file
 ///
 /// Used by `wardmesh advisories update` and `advisories import`. Returns 409 below apply version 3.
-#[describe(tag = "advisories", operation_id = "record_feed_part",
+#[describe(tag = "advisories",
     params(("name" = String, Path, description = "`nvd` or `osv`."),
         ("part" = String, Path, description = "A year of NVD, an ecosystem of OSV, `other` for any \
             other file, or `synced` for a complete update.")),
     request_body = FeedPart,
     responses((status = 200, body = FeedPart)))]
-async fn record_part(
+async fn record_feed_part(
     api: Api,
     Path((name, part)): Path<(String, String)>,
     asked: Asked,

@@ -12,7 +12,7 @@ mod support;
 mod traffic;
 
 operations! {
-    GET "/api/v1/models/review" => review: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/models/review" => review_model: SEE, Sites, Page, Seconds, Never, Bearer;
     + firmware, links, support, traffic
 }
 
@@ -39,10 +39,10 @@ fn named(parameters: &Parameters<'_>) -> Result<Named, Problem> {
 /// Review a model
 ///
 /// Assesses the units that the caller may see, and one unit of the given firmware that need not exist. Nothing is stored.
-#[describe(tag = "devices", operation_id = "review_model",
+#[describe(tag = "devices",
     params(ModelParameters, ("firmware" = Option<String>, Query, description = "A further firmware version to assess."), ReadParameters),
     responses((status = 200, body = ModelReview)))]
-async fn review(api: Api, asked: Asked) -> Reply {
+async fn review_model(api: Api, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let named = named(&parameters)?;
     let firmware = crate::query::propose::label("firmware", parameters.one("firmware")?)?;

@@ -23,10 +23,10 @@ const RECALLS_PER_COMMAND: usize = 200;
 const REASONS_MAX: usize = 100;
 
 operations! {
-    GET "/api/v1/recalls" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/recalls/import" => import: LABEL, Tenant, Page, Seconds, Never, Bearer;
-    GET "/api/v1/recalls/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
-    GET "/api/v1/recalls/{id}/devices" => devices: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/recalls" => list_recalls: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/recalls/import" => import_recalls: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/recalls/{id}" => get_recall: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/recalls/{id}/devices" => list_recalled_devices: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 fn recall_view(recall: &Recall, devices: usize) -> RecallView {
@@ -60,14 +60,14 @@ fn find<'a>(survey: &'a Survey, id: &str) -> Result<(&'a Recall, BTreeSet<Device
 /// List recalls
 ///
 /// Sorted by ID.
-#[describe(tag = "advisories", operation_id = "list_recalls",
+#[describe(tag = "advisories",
     params(
         ("matched" = Option<bool>, Query, description = "Filter by whether any equipment matches."),
         ("open" = Option<bool>, Query, description = "Filter by whether the recall is open."),
         ("device" = Option<String>, Query, description = "Filter by device ID."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<RecallView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_recalls(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let (matched, open) = (parameters.read::<bool>("matched")?, parameters.read::<bool>("open")?);
@@ -113,10 +113,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Get a recall
-#[describe(tag = "advisories", operation_id = "get_recall",
+#[describe(tag = "advisories",
     params(("id" = String, Path, description = "FDA recall number."), ReadParameters),
     responses((status = 200, body = RecallView)))]
-async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_recall(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let survey = api.survey(&asked).await?;
     let (recall, units) = find(&survey, &id)?;
@@ -126,10 +126,10 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 /// List the equipment that a recall names
 ///
 /// Includes CMMS entries that no sensor has seen.
-#[describe(tag = "advisories", operation_id = "list_recalled_devices",
+#[describe(tag = "advisories",
     params(("id" = String, Path, description = "FDA recall number."), PageParameters, ReadParameters),
     responses((status = 200, body = List<EquipmentView>)))]
-async fn devices(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
+async fn list_recalled_devices(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let survey = api.survey(&asked).await?;
     let taken =
@@ -150,12 +150,12 @@ async fn devices(api: Api, Path(id): Path<String>, request: ListRequest) -> Repl
 ///
 /// Accepts a response of `device/recall.json` or `device/enforcement.json`. Records with the same
 /// recall number are combined. Returns 409 before apply version 3.
-#[describe(tag = "advisories", operation_id = "import_recalls",
+#[describe(tag = "advisories",
     params(("update" = Option<bool>, Query, description = "The page is part of an update, which \
         records the state of the feed itself.")),
     request_body(description = "The response, at most 50 MiB.", content((Object = "application/json"))),
     responses((status = 200, body = RecallsImported)))]
-async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
+async fn import_recalls(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     // The feed's state is committed last, and needs a newer apply version than the recalls.
     let progress = Progress { feed: Feed::Recalls, cursor: None, left: None };
     api.check_version(&asked, Intent::UpdateFeed(progress))?;

@@ -18,8 +18,8 @@ mod view;
 mod weights;
 
 operations! {
-    GET "/api/v1/risks" => devices: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/risks/actions" => actions: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/risks" => list_risks: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/risks/actions" => list_risk_actions: SEE, Sites, Page, Seconds, List, Bearer;
     + rates, trend, weights
 }
 
@@ -36,10 +36,10 @@ fn read(api: &Api, asked: &Asked, paging: &Paging) -> Result<Filter, Problem> {
 /// Rank devices by risk
 ///
 /// Highest score first. Includes CMMS equipment that was not seen on the network, unless it is retired.
-#[describe(tag = "risks", operation_id = "list_risks",
+#[describe(tag = "risks",
     params(FilterParameters, PageParameters, ReadParameters),
     responses((status = 200, body = List<RankedDevice>)))]
-async fn devices(api: Api, request: ListRequest) -> Reply {
+async fn list_risks(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let filter = read(&api, &asked, &paging)?;
     let after = paging.after(Position::from_bytes)?;
@@ -65,12 +65,12 @@ async fn devices(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Rank remedies by the risk that they remove
-#[describe(tag = "risks", operation_id = "list_risk_actions",
+#[describe(tag = "risks",
     params(("sort" = inline(Option<ActionOrders>), Query, description = "With `urgency`, the actions against flaws that are due `now` or `soon` come first."),
         ("findings" = Option<bool>, Query, description = "With `false`, leave out the actions that investigate findings."),
         FilterParameters, PageParameters, ReadParameters),
     responses((status = 200, body = List<RankedAction>)))]
-async fn actions(api: Api, request: ListRequest) -> Reply {
+async fn list_risk_actions(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let filter = read(&api, &asked, &paging)?;
     let is_by_urgency =

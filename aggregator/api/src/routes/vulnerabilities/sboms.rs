@@ -12,10 +12,10 @@ use crate::http::body::Upload;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/sboms" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/sboms/import" => import: LABEL, Tenant, Page, Seconds, Never, Bearer;
-    GET "/api/v1/sboms/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/sboms/{id}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/sboms" => list_sboms: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/sboms/import" => import_sbom: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/sboms/{id}" => get_sbom: SEE, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/sboms/{id}" => remove_sbom: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
 fn row(survey: &Survey, at: usize) -> SbomRow {
@@ -48,10 +48,10 @@ fn gaps(survey: &Survey, id: &str, current: Feeds) -> Vec<Option<Gap>> {
 /// List SBOMs
 ///
 /// Sorted by ID.
-#[describe(tag = "advisories", operation_id = "list_sboms",
+#[describe(tag = "advisories",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<SbomRow>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_sboms(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let survey = api.survey(&asked).await?;
     let sboms = &survey.catalogue.sboms;
@@ -71,10 +71,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Get an SBOM
 ///
 /// Includes its components and VEX statements.
-#[describe(tag = "advisories", operation_id = "get_sbom",
+#[describe(tag = "advisories",
     params(("id" = String, Path, description = "SBOM ID."), ReadParameters),
     responses((status = 200, body = SbomDetail)))]
-async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_sbom(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let survey = api.survey(&asked).await?;
     let (row, sbom) = find(&survey, &id)?;
@@ -97,7 +97,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 ///
 /// Accepts CycloneDX, SPDX, OpenVEX and CSAF VEX. Components replace those stored for the model and
 /// firmware; VEX statements are added.
-#[describe(tag = "advisories", operation_id = "import_sbom",
+#[describe(tag = "advisories",
     params(
         ("vendor" = String, Query, description = "Manufacturer."),
         ("model" = String, Query, description = "Model name."),
@@ -106,7 +106,7 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     request_body(description = "The document, at most 50 MiB.",
         content((Object = "application/json"), (String = "application/octet-stream"))),
     responses((status = 200, body = SbomImported)))]
-async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
+async fn import_sbom(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     let parameters = asked.parameters();
     let vendor = parameters.one("vendor")?.unwrap_or_default();
     let model = read_model(
@@ -149,10 +149,10 @@ async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
 }
 
 /// Remove an SBOM and its VEX statements
-#[describe(tag = "advisories", operation_id = "remove_sbom",
+#[describe(tag = "advisories",
     params(("id" = String, Path, description = "SBOM ID.")),
     responses((status = 200, body = SbomRow)))]
-async fn remove(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn remove_sbom(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let survey = api.survey(&asked).await?;
     let (row, _) = find(&survey, &id)?;

@@ -12,16 +12,16 @@ use crate::query::vulnerabilities::scan_import::{Request, run};
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/scans" => list: SEE, Tenant, Page, Seconds, List, Bearer;
-    POST "/api/v1/scans/import" => import: LABEL, Tenant, Page, Minutes, Never, Bearer;
-    DELETE "/api/v1/scans/{name}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/scans" => list_scans: SEE, Tenant, Page, Seconds, List, Bearer;
+    POST "/api/v1/scans/import" => import_scan: LABEL, Tenant, Page, Minutes, Never, Bearer;
+    DELETE "/api/v1/scans/{name}" => delete_scans: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// List the scanners that have results
-#[describe(tag = "advisories", operation_id = "list_scans",
+#[describe(tag = "advisories",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<ScannerResults>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_scans(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     api.read_pinned(asked, move |state, asked| {
         let mut all = Vec::new();
@@ -63,14 +63,14 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 ///
 /// Accepts the CSV and XML reports of Nessus, Tenable, Qualys and Greenbone. A result joins the device
 /// that held its address at the scan's time, or waits until that device appears. Returns 409 before apply version 4.
-#[describe(tag = "advisories", operation_id = "import_scan",
+#[describe(tag = "advisories",
     request_body(content = String, content_type = "text/csv", description = "The report, at most 2 GiB. A workbook or zip archive has at most 50 MiB."),
     params(("dry_run" = Option<bool>, Query, description = "Report the result without changing anything."),
         ("site" = Option<String>, Query, description = "The site that was scanned. By default, all are tried."),
         ("at" = Option<String>, Query, description = "The time of results that have none: RFC 3339, or relative such as `-2d`. The default is now."),
         ("replace" = Option<bool>, Query, description = "For the report's devices, delete this scanner's earlier results that the report lacks and could have found.")),
     responses((status = 200, body = ImportedScan)))]
-async fn import(api: Api, asked: Asked, file: LongFile) -> Reply {
+async fn import_scan(api: Api, asked: Asked, file: LongFile) -> Reply {
     let (parameters, now) = (asked.parameters(), api.view(&asked).at());
     let request = Request {
         dry_run: parameters.read("dry_run")?.unwrap_or(false),
@@ -83,10 +83,10 @@ async fn import(api: Api, asked: Asked, file: LongFile) -> Reply {
 }
 
 /// Delete all results of a scanner
-#[describe(tag = "advisories", operation_id = "delete_scans",
+#[describe(tag = "advisories",
     params(("name" = String, Path, description = "`nessus`, `qualys` or `greenbone`.")),
     responses((status = 204, description = "The results were deleted.")))]
-async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn delete_scans(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let current = api.backend.ready_to_read(Consistency::Linearizable).await;
     current.map_err(|cause| api.unready(&cause))?;
     let (published, now) = {

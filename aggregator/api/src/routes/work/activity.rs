@@ -13,13 +13,13 @@ use crate::routes::prelude::*;
 const LOOKS_MAX: usize = 10_000;
 
 operations! {
-    GET "/api/v1/activity" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/activity" => list_activity: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 /// List changes to findings, devices, work and policies
 ///
 /// Newest first, within the caller's sites, as far back as the audit log reaches.
-#[describe(tag = "work", operation_id = "list_activity",
+#[describe(tag = "work",
     params(("since" = Option<String>, Query, description = "Start of the period: a date, a time, or a span such as `-12h`."),
         ("until" = Option<String>, Query, description = "End of the period (exclusive)."),
         ("by" = Option<Vec<String>>, Query, description = "Filter by author."),
@@ -27,7 +27,7 @@ operations! {
         ("site" = Option<Vec<String>>, Query, description = "Only changes that concern this site."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<ActivityView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_activity(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     api.read_pinned(asked, move |view, asked| {
         let parameters = asked.parameters();

@@ -12,9 +12,9 @@ use crate::http::permits::{LABEL, Permit, Reach};
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/changes" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/changes/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/changes/{id}/undo" => undo: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/changes" => list_changes: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/changes/{id}" => get_change: SEE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/changes/{id}/undo" => undo_change: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn summary(view: &View<'_>, change: &Undoable) -> String {
@@ -81,10 +81,10 @@ fn find(api: &Api, asked: &Asked, id: &str) -> Result<(ChangeView, bool), Proble
 /// List the changes that can be undone
 ///
 /// The latest 500 changes of labels and findings, newest first.
-#[describe(tag = "work", operation_id = "list_changes",
+#[describe(tag = "work",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<ChangeView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_changes(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
     request.answer(
         &view,
@@ -95,10 +95,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Get a change
-#[describe(tag = "work", operation_id = "get_change",
+#[describe(tag = "work",
     params(("id" = String, Path, description = "Number of the change."), ReadParameters),
     responses((status = 200, body = ChangeView)))]
-async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_change(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let (change, _) = find(&api, &asked, &id)?;
     Ok(fresh.one(api.view(&asked).applied(), change))
@@ -107,10 +107,10 @@ async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 /// Undo a change
 ///
 /// Restores the labels, statuses and assignees that it replaced, except those that were changed again. Notes stay.
-#[describe(tag = "work", operation_id = "undo_change",
+#[describe(tag = "work",
     params(("id" = String, Path, description = "Number of the change.")),
     responses((status = 200, body = ChangeView)))]
-async fn undo(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn undo_change(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let (change, has_labels) = find(&api, &asked, &id)?;
     if has_labels {

@@ -18,9 +18,9 @@ const MONTH_DAYS: u64 = 30;
 const GAP_DAYS_MAX: u64 = 7;
 
 operations! {
-    GET "/api/v1/figures" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/figures/history" => list_days: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/figures/history" => import: RULE, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/figures" => list_figures: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/figures/history" => list_figure_days: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/figures/history" => import_figure_days: RULE, Tenant, Page, Seconds, Never, Bearer;
     + changes
 }
 
@@ -38,10 +38,10 @@ fn scope(api: &Api, asked: &Asked) -> Result<(Option<SiteId>, Option<Vec<SiteId>
 /// List the headline figures
 ///
 /// The console, the report and its mail show these values.
-#[describe(tag = "risks", operation_id = "list_figures",
+#[describe(tag = "risks",
     params(("site" = Option<String>, Query, description = "Count only what is at this site."), PageParameters, ReadParameters),
     responses((status = 200, body = List<FigureView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_figures(api: Api, request: ListRequest) -> Reply {
     let (site, scope) = scope(&api, &request.asked)?;
     let measured = measure(&api, &request.asked, site.clone()).await?;
     let view = api.view(&request.asked);
@@ -93,12 +93,12 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// List the figures of earlier days
 ///
 /// Oldest first, without today and without the days that were not measured.
-#[describe(tag = "risks", operation_id = "list_figure_days",
+#[describe(tag = "risks",
     params(("site" = Option<String>, Query, description = "Those of this site."),
         ("days" = Option<u64>, Query, description = "How many days back, from 1 to 400. The default is 30."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<FigureDay>)))]
-async fn list_days(api: Api, request: ListRequest) -> Reply {
+async fn list_figure_days(api: Api, request: ListRequest) -> Reply {
     let period = request.asked.parameters().read("days")?.unwrap_or(MONTH_DAYS);
     if !(1..=DAYS_MAX).contains(&period) {
         return Err(Problem::parameter("days", format!("must be from 1 to {DAYS_MAX}")));
@@ -152,9 +152,9 @@ fn imported_members(
 /// Import the figures of earlier days
 ///
 /// Carries a trend over from another installation. The days are marked as imported, and none is overwritten.
-#[describe(tag = "risks", operation_id = "import_figure_days",
+#[describe(tag = "risks",
     request_body = FigureImport, responses((status = 204, description = "The days were added.")))]
-async fn import(api: Api, asked: Asked, Body(new): Body<FigureImport>) -> Reply {
+async fn import_figure_days(api: Api, asked: Asked, Body(new): Body<FigureImport>) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let site = new.site.map(|site| api.site_named(&asked, &site)).transpose()?;
     let changes = {

@@ -22,8 +22,8 @@ mod tickets;
 mod units;
 
 operations! {
-    GET "/api/v1/work-items" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/work-items/{id}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/work-items" => list_work: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/work-items/{id}" => get_work: SEE, Sites, Page, Seconds, Never, Bearer;
     + acceptances, change, deadlines, tickets, units
 }
 
@@ -124,7 +124,7 @@ async fn find(api: &Api, asked: &Asked, number: u64) -> Result<WorkView, Problem
 /// List work items
 ///
 /// Open items by due date, then closed ones, the newest first. `status=open` includes overdue items.
-#[describe(tag = "work", operation_id = "list_work",
+#[describe(tag = "work",
     params(("status" = inline(Option<Vec<WorkStatuses>>), Query, description = "Filter by status."),
         ("owner" = Option<Vec<String>>, Query, description = "Filter by owner, or `none`."),
         ("site" = Option<Vec<String>>, Query, description = "Only items with units at this site. The counts and `status` then cover those units."),
@@ -135,7 +135,7 @@ async fn find(api: &Api, asked: &Asked, number: u64) -> Result<WorkView, Problem
         ("tz" = Option<String>, Query, description = "IANA time zone of the filter. Defaults to UTC."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<WorkView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_work(api: Api, request: ListRequest) -> Reply {
     let Taken { mut items, last } = page_of(&api, &request).await?;
     let ListRequest { asked, paging, fresh } = &request;
     add_urgencies(&api, asked, &mut items).await?;
@@ -199,10 +199,10 @@ async fn page_of(api: &Api, request: &ListRequest) -> Result<Taken<WorkView>, Pr
 }
 
 /// Get a work item
-#[describe(tag = "work", operation_id = "get_work",
+#[describe(tag = "work",
     params(("id" = String, Path, description = "Number of the work item."), ReadParameters),
     responses((status = 200, body = WorkView)))]
-async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_work(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let item = find(&api, &asked, number(&id)?).await?;
     Ok(fresh.one(api.view(&asked).applied(), item))

@@ -14,11 +14,11 @@ use crate::routes::system::sinks::choice;
 const QUERY_BYTES_MAX: usize = 4_096;
 
 operations! {
-    GET "/api/v1/views" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/views/sinks" => sinks: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/views/{name}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
-    PUT "/api/v1/views/{name}" => save: JUDGE, Sites, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/views/{name}" => remove: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/views" => list_views: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/views/sinks" => list_view_sinks: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/views/{name}" => get_view: SEE, Sites, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/views/{name}" => save_view: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/views/{name}" => remove_view: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn view_view(view: &View<'_>, saved: &SavedView) -> ViewView {
@@ -164,10 +164,10 @@ fn read(api: &Api, asked: &Asked, name: String, new: NewView) -> Result<Settings
 /// List saved views
 ///
 /// The caller's own views and the shared ones. An administrator sees all.
-#[describe(tag = "work", operation_id = "list_views",
+#[describe(tag = "work",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<ViewView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_views(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
     request.answer(
         &view,
@@ -178,10 +178,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// List the sinks that carry work items or views
-#[describe(tag = "work", operation_id = "list_view_sinks",
+#[describe(tag = "work",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<WorkSink>)))]
-async fn sinks(api: Api, request: ListRequest) -> Reply {
+async fn list_view_sinks(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
     let all = view.usable_sinks().map(|sink| &sink.settings).filter_map(|one| {
         let topics: Vec<_> = one
@@ -202,10 +202,10 @@ async fn sinks(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Get a saved view
-#[describe(tag = "work", operation_id = "get_view",
+#[describe(tag = "work",
     params(("name" = String, Path, description = "View name."), ReadParameters),
     responses((status = 200, body = ViewView)))]
-async fn one(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn get_view(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let saved = find(&api, &asked, &name)?;
     Ok(fresh.one(api.view(&asked).applied(), saved))
@@ -214,11 +214,16 @@ async fn one(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
 /// Save a view
 ///
 /// Replaces the caller's view of that name. Deliveries stay within the caller's and the sink's sites. Returns 409 before apply version 3.
-#[describe(tag = "work", operation_id = "save_view",
+#[describe(tag = "work",
     params(("name" = String, Path, description = "View name.")),
     request_body = NewView,
     responses((status = 200, body = ViewView)))]
-async fn save(api: Api, Path(name): Path<String>, asked: Asked, Body(new): Body<NewView>) -> Reply {
+async fn save_view(
+    api: Api,
+    Path(name): Path<String>,
+    asked: Asked,
+    Body(new): Body<NewView>,
+) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let mut settings = Box::new(read(&api, &asked, name.clone(), new)?);
     check_query(&api, &asked, &settings).await?;
@@ -233,10 +238,10 @@ async fn save(api: Api, Path(name): Path<String>, asked: Asked, Body(new): Body<
 }
 
 /// Remove a saved view
-#[describe(tag = "work", operation_id = "remove_view",
+#[describe(tag = "work",
     params(("name" = String, Path, description = "View name.")),
     responses((status = 204, description = "The view is removed.")))]
-async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn remove_view(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     if !find(&api, &asked, &name)?.editable {
         return Err(Problem::new(

@@ -17,14 +17,14 @@ use crate::query::propose::text;
 use crate::routes::prelude::*;
 
 operations! {
-    PATCH "/api/v1/findings/{id}" => change: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    PATCH "/api/v1/findings/{id}" => update_finding: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Update a finding's status, assignee or note
 ///
 /// Succeeds only if `If-Match` matches the current revision. Resolving a campaign also resolves its
 /// open and acknowledged parts.
-#[describe(tag = "findings", operation_id = "update_finding",
+#[describe(tag = "findings",
     request_body(content(
         (FindingChange = "application/json"), (FindingChange = "application/merge-patch+json"))),
     params(("id" = String, Path, description = "Finding ID."),
@@ -39,7 +39,7 @@ operations! {
         (status = 503, body = ProblemBody, content_type = "application/problem+json",
             description = "After `timed-out` the update may still take effect; check before \
                 retrying.")))]
-async fn change(
+async fn update_finding(
     api: Api,
     Path(id): Path<String>,
     headers: HeaderMap,

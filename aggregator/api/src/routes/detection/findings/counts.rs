@@ -6,11 +6,11 @@ use wardmesh_model::detection::findings::FindingCounts;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/findings/counts" => counts: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/findings/counts" => count_findings: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Count findings by severity and site
-#[describe(tag = "findings", operation_id = "count_findings",
+#[describe(tag = "findings",
     params(
         ("filter" = Option<Vec<String>>, Query, description = "Terms such as `severity:>=high -rule:host-scan`; `/lists` has the fields."),
         ("tz" = Option<String>, Query, description = "IANA time zone of the times in `filter`. Defaults to UTC."),
@@ -26,7 +26,7 @@ operations! {
         ("since" = Option<String>, Query, description = "Only findings raised or last seen at or after this time."),
         ReadParameters),
     responses((status = 200, body = FindingCounts)))]
-async fn counts(api: Api, asked: Asked) -> Reply {
+async fn count_findings(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let among = api.filtered_findings(&asked, &asked.parameters()).await?;
     api.read_findings(asked, move |state, asked| {

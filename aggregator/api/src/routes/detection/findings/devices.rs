@@ -9,18 +9,18 @@ use crate::http::choices::FindingRoles;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/findings/{id}/devices" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/findings/{id}/devices" => list_finding_devices: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 /// List the devices of a finding
 ///
 /// Affected devices come first, then those that the source reached.
-#[describe(tag = "findings", operation_id = "list_finding_devices",
+#[describe(tag = "findings",
     params(("id" = String, Path, description = "Finding ID."),
         ("role" = inline(Option<Vec<FindingRoles>>), Query, description = "Filter by role."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<FindingDevice>)))]
-async fn list(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
+async fn list_finding_devices(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     api.read_pinned(asked, move |state, asked| {
         let parameters = asked.parameters();

@@ -13,16 +13,16 @@ use crate::query::propose::refused;
 use crate::routes::prelude::*;
 
 operations! {
-    POST "/api/v1/findings/triage" => triage: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/findings/triage" => triage_findings: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Update several findings at once
 ///
 /// Changes all of them or none, whichever revisions they have. Each gets its own audit entry.
-#[describe(tag = "findings", operation_id = "triage_findings",
+#[describe(tag = "findings",
     request_body = BulkTriage,
     responses((status = 200, body = Triaged)))]
-async fn triage(api: Api, asked: Asked, Body(body): Body<BulkTriage>) -> Reply {
+async fn triage_findings(api: Api, asked: Asked, Body(body): Body<BulkTriage>) -> Reply {
     let BulkTriage { ids, status, assignee, note, verdict } = body;
     if !(1..=TRIAGE_MAX).contains(&ids.len()) {
         return Err(Problem::field(

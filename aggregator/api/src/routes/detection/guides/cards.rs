@@ -9,8 +9,8 @@ use crate::routes::prelude::*;
 use crate::routes::system::contacts::contacts_at;
 
 operations! {
-    GET "/api/v1/guides" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/guides/{rule}/cards" => of_rule: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/guides" => list_guides: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/guides/{rule}/cards" => get_guide_cards: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn guide_summary(rule: &str) -> Option<GuideSummary> {
@@ -32,10 +32,10 @@ fn guide_summary(rule: &str) -> Option<GuideSummary> {
 }
 
 /// List response guides
-#[describe(tag = "findings", operation_id = "list_guides",
+#[describe(tag = "findings",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<GuideSummary>)))]
-async fn list(api: Api, asked: Asked) -> Reply {
+async fn list_guides(api: Api, asked: Asked) -> Reply {
     let paging = Paging::read(&asked)?;
     let fresh = api.freshen(&asked, Consistency::Local).await?;
     let taken = paging.take(
@@ -55,13 +55,13 @@ async fn list(api: Api, asked: Asked) -> Reply {
 /// Get a guide's cards for staff, with a site's contacts
 ///
 /// Reads the serving node's state by default, so cards are available without a leader.
-#[describe(tag = "findings", operation_id = "get_guide_cards",
+#[describe(tag = "findings",
     params(("rule" = inline(Rules), Path, description = "Rule name, as in a finding's `rule` field."),
         ("site" = Option<String>, Query, description = "Include this site's contacts."),
         ("audience" = inline(Option<Vec<Audiences>>), Query, description = "Filter by staff group."),
         ReadParameters),
     responses((status = 200, body = GuideCards)))]
-async fn of_rule(api: Api, Path(rule): Path<String>, asked: Asked) -> Reply {
+async fn get_guide_cards(api: Api, Path(rule): Path<String>, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let wanted = parameters.all_of("audience", &Audiences::words())?;
     let fresh = api.freshen(&asked, Consistency::Local).await?;

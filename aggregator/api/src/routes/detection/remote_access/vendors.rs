@@ -19,9 +19,9 @@ const ITEMS_MAX: usize = 256;
 const TEXT_MAX: usize = 80;
 
 operations! {
-    GET "/api/v1/remote-access/vendors" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    PUT "/api/v1/remote-access/vendors/{name}" => set: JUDGE, Sites, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/remote-access/vendors/{name}" => remove: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/remote-access/vendors" => list_remote_vendors: SEE, Sites, Page, Seconds, List, Bearer;
+    PUT "/api/v1/remote-access/vendors/{name}" => set_remote_vendor: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/remote-access/vendors/{name}" => delete_remote_vendor: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn vendor_view(approval: &VendorApproval) -> VendorView {
@@ -84,10 +84,10 @@ fn key(api: &Api, asked: &Asked, name: &str, site: Option<SiteId>) -> Result<Ven
 }
 
 /// List vendors with approved remote access
-#[describe(tag = "remote-access", operation_id = "list_remote_vendors",
+#[describe(tag = "remote-access",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<VendorView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_remote_vendors(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
     let current = view.vendor_approvals().filter(|one| one.until.is_none());
     request.answer(&view, current, |one| one.index.to_be_bytes(), |one| vendor_view(one))
@@ -96,11 +96,11 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Approve a vendor's remote access
 ///
 /// Replaces the terms with the same name and site. Sessions that earlier terms allowed stay approved.
-#[describe(tag = "remote-access", operation_id = "set_remote_vendor",
+#[describe(tag = "remote-access",
     params(("name" = String, Path, description = "Vendor name.")),
     request_body = NewRemoteVendor,
     responses((status = 200, body = VendorView)))]
-async fn set(
+async fn set_remote_vendor(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,
@@ -148,11 +148,11 @@ async fn set(
 }
 
 /// End a vendor's approval
-#[describe(tag = "remote-access", operation_id = "delete_remote_vendor",
+#[describe(tag = "remote-access",
     params(("name" = String, Path, description = "Vendor name."),
         ("site" = Option<String>, Query, description = "The site that it was approved for, if any.")),
     responses((status = 204, description = "The approval has ended.")))]
-async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn delete_remote_vendor(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let key = key(&api, &asked, &name, asked.parameters().read("site")?)?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::RemoveVendor(key)).await?;
     decided(receipt, "vendor", name).map_err(|problem| {

@@ -17,7 +17,7 @@ use crate::routes::prelude::*;
 const REUSED_FOR: Duration = Duration::from_mins(10);
 
 operations! {
-    GET "/api/v1/detection/coverage" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/detection/coverage" => list_detection_coverage: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 type SeenBySite = BTreeMap<SiteId, Seen>;
@@ -67,10 +67,10 @@ async fn seen_by_site(api: &Api, asked: &Asked) -> Result<Arc<SeenBySite>, Probl
 /// List detection coverage
 ///
 /// Each behaviour of an intrusion is watched, still being learned or not visible at a site.
-#[describe(tag = "findings", operation_id = "list_detection_coverage",
+#[describe(tag = "findings",
     params(("site" = Option<String>, Query, description = "Filter by site."), FullPageParameters, ReadParameters),
     responses((status = 200, body = List<BehaviourCoverage>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_detection_coverage(api: Api, request: ListRequest) -> Reply {
     let parameters = request.asked.parameters();
     let wanted = parameters.read::<SiteId>("site")?;
     let retired: Vec<_> = api.view(&request.asked).retired_sites().cloned().collect();

@@ -7,19 +7,19 @@ use wardmesh_model::detection::settings::{ExpectationReason, ExpectedBehaviour};
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/detection/expected" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/detection/expected/{id}/withdraw" => withdraw: JUDGE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/findings/{id}/expect" => expect: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/detection/expected" => list_expected_behaviours: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/detection/expected/{id}/withdraw" => withdraw_expected_behaviour: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/findings/{id}/expect" => expect_behaviour: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Mark a finding's behaviour as expected
 ///
 /// Resolves the finding. No rule asks about this source and these targets again. A high act is covered only if a high finding of its rule was marked.
-#[describe(tag = "findings", operation_id = "expect_behaviour",
+#[describe(tag = "findings",
     params(("id" = String, Path, description = "Finding ID.")),
     request_body = ExpectationReason,
     responses((status = 204, description = "The behaviour is expected.")))]
-async fn expect(
+async fn expect_behaviour(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,
@@ -52,10 +52,10 @@ fn key(row: &&Expectation) -> Vec<u8> {
 }
 
 /// List expected behaviours
-#[describe(tag = "findings", operation_id = "list_expected_behaviours",
+#[describe(tag = "findings",
     params(("site" = Option<String>, Query, description = "Filter by site."), FullPageParameters, ReadParameters),
     responses((status = 200, body = List<ExpectedBehaviour>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_expected_behaviours(api: Api, request: ListRequest) -> Reply {
     let parameters = request.asked.parameters();
     let site = parameters.read("site")?;
     let state = api.view(&request.asked);
@@ -85,11 +85,11 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Withdraw an expected behaviour
-#[describe(tag = "findings", operation_id = "withdraw_expected_behaviour",
+#[describe(tag = "findings",
     params(("id" = u64, Path, description = "ID of the decision.")),
     request_body = ExpectationReason,
     responses((status = 204, description = "The behaviour is reported again.")))]
-async fn withdraw(
+async fn withdraw_expected_behaviour(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

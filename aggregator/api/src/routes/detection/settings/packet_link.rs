@@ -7,7 +7,7 @@ use wardmesh_model::detection::settings::NewPacketLink;
 use crate::routes::prelude::*;
 
 operations! {
-    PUT "/api/v1/detection/packet-link" => set: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/detection/packet-link" => set_packet_link: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 const PLACEHOLDERS: [&str; 6] =
@@ -50,10 +50,10 @@ fn check(template: &str) -> Result<(), String> {
 /// Set a site's link into its packet store
 ///
 /// The site list shows the template. Wardmesh never calls the link itself.
-#[describe(tag = "findings", operation_id = "set_packet_link",
+#[describe(tag = "findings",
     request_body = NewPacketLink,
     responses((status = 204, description = "The link is set.")))]
-async fn set(api: Api, asked: Asked, Body(new): Body<NewPacketLink>) -> Reply {
+async fn set_packet_link(api: Api, asked: Asked, Body(new): Body<NewPacketLink>) -> Reply {
     let site = new.site.parse().map_err(|cause| Problem::field("/site", cause))?;
     new.template
         .as_deref()

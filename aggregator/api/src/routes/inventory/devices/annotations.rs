@@ -18,7 +18,7 @@ use crate::routes::prelude::*;
 const NOTE_LENGTH_MAX: usize = 2_000;
 
 operations! {
-    POST "/api/v1/devices/{id}/annotations" => change: LABEL, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/devices/{id}/annotations" => annotate_device: LABEL, Sites, Page, Seconds, Never, Bearer;
 }
 
 pub(super) fn surroundings_view(around: &Surroundings<'_>) -> SurroundingsView {
@@ -76,11 +76,11 @@ pub(super) fn values(
 }
 
 /// Change a device's notes, tags and custom fields
-#[describe(tag = "devices", operation_id = "annotate_device",
+#[describe(tag = "devices",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number.")),
     request_body = NewAnnotations,
     responses((status = 200, body = SurroundingsView)))]
-async fn change(
+async fn annotate_device(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

@@ -8,8 +8,8 @@ use super::detail;
 use crate::routes::prelude::*;
 
 operations! {
-    POST "/api/v1/devices/merge" => merge: LABEL, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/devices/{id}/split" => split: LABEL, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/devices/merge" => merge_devices: LABEL, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/devices/{id}/split" => split_device: LABEL, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn differences(view: &View<'_>, Assembly { device, parts }: &Assembly) -> Vec<String> {
@@ -29,7 +29,7 @@ fn differences(view: &View<'_>, Assembly { device, parts }: &Assembly) -> Vec<St
 #[describe(tag = "devices", operation_id = "merge",
     request_body = MergeRequest,
     responses((status = 200, body = MergedDevice)))]
-async fn merge(api: Api, asked: Asked, Body(request): Body<MergeRequest>) -> Reply {
+async fn merge_devices(api: Api, asked: Asked, Body(request): Body<MergeRequest>) -> Reply {
     if request.parts.is_empty() {
         return Err(Problem::field("/parts", "'parts' must list at least one device"));
     }
@@ -46,7 +46,7 @@ async fn merge(api: Api, asked: Asked, Body(request): Body<MergeRequest>) -> Rep
     request_body = SplitRequest,
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number.")),
     responses((status = 200, body = MergedDevice)))]
-async fn split(
+async fn split_device(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

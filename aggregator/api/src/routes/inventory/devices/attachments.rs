@@ -7,16 +7,16 @@ use super::find;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/devices/{id}/attachments" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/devices/{id}/attachments" => list_attachments: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 /// List a device's attachments
 ///
 /// Its current place and up to 16 earlier ones for each MAC address and site, newest first.
-#[describe(tag = "devices", operation_id = "list_attachments",
+#[describe(tag = "devices",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), FullPageParameters, ReadParameters),
     responses((status = 200, body = List<AttachmentView>)))]
-async fn list(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
+async fn list_attachments(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
     let id = api.resolve_device(&request.asked, &id).await?;
     let state = api.view(&request.asked);
     let places = (0_u64..).zip(state.attachments_of(&*find(&state, id)?));

@@ -22,8 +22,8 @@ use crate::routes::inventory::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
 
 operations! {
-    POST "/api/v1/devices/labels" => many: LABEL, Sites, Page, Seconds, Never, Bearer;
-    PATCH "/api/v1/devices/{id}" => change: LABEL, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/devices/labels" => label_devices: LABEL, Sites, Page, Seconds, Never, Bearer;
+    PATCH "/api/v1/devices/{id}" => update_device: LABEL, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn labelled_category(request: &DeviceChange) -> Result<Change<Category>, Problem> {
@@ -76,7 +76,7 @@ fn labelled_values(request: DeviceChange) -> Result<Vec<(Field, String)>, Proble
 /// Set manual labels on a device
 ///
 /// Manual labels override observed values and are never overwritten by them. A listed unit that no sensor has seen takes all but `serial`, `asset_tag` and `category`.
-#[describe(tag = "devices", operation_id = "update_device",
+#[describe(tag = "devices",
     request_body(content(
         (DeviceChange = "application/json"), (DeviceChange = "application/merge-patch+json"))),
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."),
@@ -86,7 +86,7 @@ fn labelled_values(request: DeviceChange) -> Result<Vec<(Field, String)>, Proble
             description = "Version of the returned resource."))),
         (status = 412, body = ProblemBody, content_type = "application/problem+json",
             description = "`stale`: the resource has changed; `revision` has the current revision.")))]
-async fn change(
+async fn update_device(
     api: Api,
     Path(id): Path<String>,
     headers: HeaderMap,
@@ -136,11 +136,11 @@ async fn change(
 /// Label several devices at once
 ///
 /// Changes up to 10,000 devices in one step, which `/changes` can undo. Returns 409 before apply version 3.
-#[describe(tag = "devices", operation_id = "label_devices",
+#[describe(tag = "devices",
     params(FilterParameters),
     request_body = BulkLabels,
     responses((status = 200, body = Labelled)))]
-async fn many(api: Api, asked: Asked, Body(body): Body<BulkLabels>) -> Reply {
+async fn label_devices(api: Api, asked: Asked, Body(body): Body<BulkLabels>) -> Reply {
     api.freshen(&asked, crate::backend::Consistency::Leader).await?;
     let (why, has_category) = (reason(&body.labels.reason, false)?, body.labels.category.is_some());
     let values = labelled_values(body.labels)?;

@@ -11,16 +11,16 @@ use crate::http::page::LIMIT_MAX;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/devices/{id}/classification" => classification: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/devices/{id}/classification" => explain_device: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 /// Explain a device's classification
 ///
 /// Unknown attributes are omitted. Requires apply version 2.
-#[describe(tag = "devices", operation_id = "explain_device",
+#[describe(tag = "devices",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), ReadParameters),
     responses((status = 200, body = List<ClassifiedAttribute>)))]
-async fn classification(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn explain_device(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     api.check_version(&asked, Intent::Classify(Verdicts::default()))?;
     let packs = api.packs(&asked).await?;

@@ -9,7 +9,7 @@ use crate::routes::inventory::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/devices/facets" => facets: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/devices/facets" => get_device_facets: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 fn device_facets(breakdown: Breakdown<'_>, names: &[&str], limit: usize) -> DeviceFacets {
@@ -29,12 +29,12 @@ fn device_facets(breakdown: Breakdown<'_>, names: &[&str], limit: usize) -> Devi
 /// Count devices under each of several attributes
 ///
 /// An attribute's counts ignore the filter on that attribute.
-#[describe(tag = "devices", operation_id = "get_device_facets",
+#[describe(tag = "devices",
     params(("facet" = inline(Option<Vec<DeviceAttributes>>), Query, description = "Attributes to count by."),
         ("limit" = Option<u32>, Query, description = "Values for each attribute, from 1 to 1,000 (default 100)."),
         FilterParameters, ReadParameters),
     responses((status = 200, body = DeviceFacets)))]
-async fn facets(api: Api, request: ListRequest) -> Reply {
+async fn get_device_facets(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let wanted = parameters.all_of("facet", &DeviceAttributes::words())?;

@@ -10,16 +10,16 @@ use crate::routes::prelude::*;
 const CHOICES_MAX: usize = 100;
 
 operations! {
-    GET "/api/v1/fields" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    PUT "/api/v1/fields/{name}" => define: LABEL, Tenant, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/fields/{name}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/fields" => list_custom_fields: SEE, Sites, Page, Seconds, List, Bearer;
+    PUT "/api/v1/fields/{name}" => define_custom_field: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/fields/{name}" => remove_custom_field: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// List custom fields
-#[describe(tag = "devices", operation_id = "list_custom_fields",
+#[describe(tag = "devices",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<FieldView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_custom_fields(api: Api, request: ListRequest) -> Reply {
     let view = |field: &CustomField| FieldView {
         name: field.name.clone(),
         r#type: field.kind.clone(),
@@ -37,11 +37,11 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Add a custom field
 ///
 /// An equipment list's column of the same name is imported into it. An existing field keeps its type and values.
-#[describe(tag = "devices", operation_id = "define_custom_field",
+#[describe(tag = "devices",
     params(("name" = String, Path, description = "Field name.")),
     request_body = FieldView,
     responses((status = 204, description = "The field exists.")))]
-async fn define(
+async fn define_custom_field(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,
@@ -85,10 +85,10 @@ async fn define(
 }
 
 /// Remove a custom field and all of its values
-#[describe(tag = "devices", operation_id = "remove_custom_field",
+#[describe(tag = "devices",
     params(("name" = String, Path, description = "Field name.")),
     responses((status = 204, description = "The field is removed.")))]
-async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn remove_custom_field(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let name = field_name(&name).map_err(|fault| Problem::parameter("name", fault))?;
     commit(&api, &asked, "", Intent::RemoveField(name.clone()), ("field", name)).await
 }

@@ -9,7 +9,7 @@ use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/devices/{id}/history" => history: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/devices/{id}/history" => list_device_history: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 /// List a device's history
@@ -19,7 +19,7 @@ operations! {
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."),
         FullPageParameters, ReadParameters),
     responses((status = 200, body = List<ChangeView>)))]
-async fn history(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
+async fn list_device_history(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let id = api.resolve_device(&asked, &id).await?;
     api.read_findings(asked, move |state, asked| {

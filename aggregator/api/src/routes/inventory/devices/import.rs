@@ -10,7 +10,7 @@ use crate::query::inventory::equipment_import::{Removals, Request, run};
 use crate::routes::prelude::*;
 
 operations! {
-    POST "/api/v1/devices/import" => import: LABEL, Tenant, Page, Minutes, Never, Bearer;
+    POST "/api/v1/devices/import" => import_devices: LABEL, Tenant, Page, Minutes, Never, Bearer;
 }
 
 /// Import a CMMS inventory
@@ -22,7 +22,7 @@ operations! {
 /// the list that `site` and `list` select, or else the default list. Returns 409 before apply version 4.
 /// Also returns 409, and changes nothing, if over a tenth of the list or a whole field would be removed.
 /// The list remembers `column`, `status` and `class` for its later imports.
-#[describe(tag = "devices", operation_id = "import_devices",
+#[describe(tag = "devices",
     request_body(content = String, content_type = "text/csv", description = "CMMS inventory as \
         CSV or xlsx, at most 50 MiB."),
     params(("dry_run" = Option<bool>, Query, description = "Report the result without changing \
@@ -38,7 +38,7 @@ operations! {
             description a device class, or `none`. `DESCRIPTION=` forgets it."),
         TableParameters),
     responses((status = 200, body = ImportView)))]
-async fn import(api: Api, asked: Asked, Table(bytes): Table) -> Reply {
+async fn import_devices(api: Api, asked: Asked, Table(bytes): Table) -> Reply {
     let parameters = asked.parameters();
     let site = parameters.read("site")?;
     let request = Request {

@@ -10,9 +10,9 @@ use crate::query::propose::label;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/label-rules" => list: SEE, Tenant, Page, Seconds, List, Bearer;
-    PUT "/api/v1/label-rules/{name}" => set: LABEL, Tenant, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/label-rules/{name}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/label-rules" => list_label_rules: SEE, Tenant, Page, Seconds, List, Bearer;
+    PUT "/api/v1/label-rules/{name}" => set_label_rule: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/label-rules/{name}" => remove_label_rule: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
 fn rule_view(rule: &&LabelRule) -> RuleView {
@@ -79,10 +79,10 @@ fn read_label_rule(
 }
 
 /// List label rules
-#[describe(tag = "devices", operation_id = "list_label_rules",
+#[describe(tag = "devices",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<RuleView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_label_rules(api: Api, request: ListRequest) -> Reply {
     let state = api.view(&request.asked);
     request.answer(
         &state,
@@ -93,11 +93,16 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 }
 
 /// Add or replace a label rule
-#[describe(tag = "devices", operation_id = "set_label_rule",
+#[describe(tag = "devices",
     params(("name" = String, Path, description = "Rule name.")),
     request_body = RuleView,
     responses((status = 204, description = "The rule applies.")))]
-async fn set(api: Api, Path(name): Path<String>, asked: Asked, Body(new): Body<RuleView>) -> Reply {
+async fn set_label_rule(
+    api: Api,
+    Path(name): Path<String>,
+    asked: Asked,
+    Body(new): Body<RuleView>,
+) -> Reply {
     let name = tag(&name).map_err(|fault| Problem::parameter("name", fault))?;
     let rule = read_label_rule(&new, &api.view(&asked), &asked, name.clone())?;
     commit(&api, &asked, "", Intent::SetLabelRule(rule), ("label rule", name)).await
@@ -106,10 +111,10 @@ async fn set(api: Api, Path(name): Path<String>, asked: Asked, Body(new): Body<R
 /// Remove a label rule
 ///
 /// Its devices lose what it gave them.
-#[describe(tag = "devices", operation_id = "remove_label_rule",
+#[describe(tag = "devices",
     params(("name" = String, Path, description = "Rule name.")),
     responses((status = 204, description = "The rule is removed.")))]
-async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn remove_label_rule(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let name = tag(&name).map_err(|fault| Problem::parameter("name", fault))?;
     commit(&api, &asked, "", Intent::RemoveLabelRule(name.clone()), ("label rule", name)).await
 }

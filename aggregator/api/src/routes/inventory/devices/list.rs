@@ -23,14 +23,14 @@ use crate::routes::prelude::*;
 const GROUPS_MAX: usize = 4;
 
 operations! {
-    GET "/api/v1/devices" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/devices/counts" => counts: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/devices" => list_devices: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/devices/counts" => count_devices: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 /// List and search devices
 ///
 /// Values of a repeated filter combine with OR, different filters with AND.
-#[describe(tag = "devices", operation_id = "list_devices",
+#[describe(tag = "devices",
     params(FilterParameters,
         ("sort" = Option<String>, Query, description = "A filter's name, `first_seen` or `last_seen`, \
             with an optional `:asc`, `:desc` or leading `-`. Only `risk` descends by default. \
@@ -42,7 +42,7 @@ operations! {
                 Risk uses today's advisories and findings."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<DeviceRow>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_devices(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let (after, limit) = (paging.after(Position::from_bytes)?, paging.limit);
@@ -89,12 +89,12 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Count devices by their attributes
 ///
 /// Largest group first. A device with several sites, addresses or VLANs counts under each.
-#[describe(tag = "devices", operation_id = "count_devices",
+#[describe(tag = "devices",
     params(("by" = inline(Option<Vec<DeviceAttributes>>), Query,
             description = "Up to four attributes to group by. Without any, one row has the total."),
         FilterParameters, PageParameters, ReadParameters),
     responses((status = 200, body = List<DeviceCount>)))]
-async fn counts(api: Api, request: ListRequest) -> Reply {
+async fn count_devices(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let names = parameters.all_of("by", &DeviceAttributes::words())?;

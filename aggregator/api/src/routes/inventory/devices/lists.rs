@@ -7,17 +7,17 @@ use crate::query::inventory::equipment_import::{commit_list, removal};
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/devices/lists" => all: SEE, Sites, Page, Seconds, List, Bearer;
-    DELETE "/api/v1/devices/lists/{name}" => remove: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/devices/lists" => list_equipment_lists: SEE, Sites, Page, Seconds, List, Bearer;
+    DELETE "/api/v1/devices/lists/{name}" => delete_equipment_list: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// List equipment lists
 ///
 /// Sorted by name. Empty at apply version 1.
-#[describe(tag = "devices", operation_id = "list_equipment_lists",
+#[describe(tag = "devices",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<EquipmentList>)))]
-async fn all(api: Api, request: ListRequest) -> Reply {
+async fn list_equipment_lists(api: Api, request: ListRequest) -> Reply {
     let state = api.view(&request.asked);
     let view = |list: &&Stored| EquipmentList {
         name: list.name.clone(),
@@ -33,10 +33,10 @@ async fn all(api: Api, request: ListRequest) -> Reply {
 /// Delete an equipment list
 ///
 /// Devices lose the list's values, tags and custom fields, and keep the labels that people gave them. Returns 409 at apply version 1.
-#[describe(tag = "devices", operation_id = "delete_equipment_list",
+#[describe(tag = "devices",
     params(("name" = String, Path, description = "Name of the list.")),
     responses((status = 204, description = "The list was deleted.")))]
-async fn remove(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn delete_equipment_list(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let current = api.backend.ready_to_read(Consistency::Linearizable).await;
     current.map_err(|cause| api.unready(&cause))?;
     api.check_version(&asked, Intent::ChangeList(ListChange::default()))?;

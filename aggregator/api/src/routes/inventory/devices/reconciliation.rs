@@ -14,7 +14,7 @@ use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/devices/reconciliation" => reconciliation: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/devices/reconciliation" => list_reconciliation: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 fn reconciled_device(device: &Device) -> ReconciledView {
@@ -78,7 +78,7 @@ pub(crate) fn difference_view(Difference { field, listed, seen }: Difference) ->
             models, firmware and locations."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<ReconciledView>)))]
-async fn reconciliation(api: Api, request: ListRequest) -> Reply {
+async fn list_reconciliation(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     api.read_pinned(asked, move |state, asked| {
         let parameters = asked.parameters();

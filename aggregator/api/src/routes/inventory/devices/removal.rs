@@ -7,16 +7,16 @@ use wardmesh_model::inventory::devices::removal::{DeviceRemoval, RemovedDevices}
 use crate::routes::prelude::*;
 
 operations! {
-    POST "/api/v1/devices/removal" => remove: RULE, Tenant, Page, Minutes, Never, Bearer;
+    POST "/api/v1/devices/removal" => remove_devices: RULE, Tenant, Page, Minutes, Never, Bearer;
 }
 
 /// Remove the devices of an excluded network
 ///
 /// Also removes their traffic, and their findings below medium. This cannot be undone. Backups and stored events keep them.
-#[describe(tag = "devices", operation_id = "remove_devices",
+#[describe(tag = "devices",
     request_body = DeviceRemoval,
     responses((status = 200, body = RemovedDevices)))]
-async fn remove(api: Api, asked: Asked, Body(body): Body<DeviceRemoval>) -> Reply {
+async fn remove_devices(api: Api, asked: Asked, Body(body): Body<DeviceRemoval>) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let Prefix(prefix) =
         body.subnet.parse().map_err(|cause: String| Problem::field("/subnet", cause))?;

@@ -6,17 +6,17 @@ use wardmesh_query::inventory::units::service::service_state_of;
 use crate::routes::prelude::*;
 
 operations! {
-    PUT "/api/v1/devices/{id}/service-state" => set: LABEL, Sites, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/devices/{id}/service-state" => set_service_state: LABEL, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Take a device out of service, or return it
 ///
 /// Its exposures still count, and its open work is deferred. Returning to the network ends the state.
-#[describe(tag = "devices", operation_id = "set_service_state",
+#[describe(tag = "devices",
     params(("id" = String, Path, description = "ID, or a unique name, serial number or asset tag, of a device or listed unit.")),
     request_body = NewServiceState,
     responses((status = 200, body = ServiceState)))]
-async fn set(
+async fn set_service_state(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

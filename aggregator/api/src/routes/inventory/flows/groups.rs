@@ -19,8 +19,8 @@ use crate::query::long_reads::Weighed;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/flows/matrix" => matrix: SEE, Sites, Scan, Seconds, List, Bearer;
-    GET "/api/v1/devices/{id}/dependents" => dependents: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/flows/matrix" => get_flow_matrix: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/devices/{id}/dependents" => list_device_dependents: SEE, Sites, Scan, Seconds, List, Bearer;
 }
 
 pub(super) fn totals_view(services: &Services, counts: &Counts) -> TotalsView {
@@ -38,11 +38,11 @@ pub(super) fn totals_view(services: &Services, counts: &Counts) -> TotalsView {
 /// List traffic between groups
 ///
 /// One item for each pair of classes, zones, VLANs or sites with traffic, the largest first.
-#[describe(tag = "events", operation_id = "get_flow_matrix",
+#[describe(tag = "events",
     params(("by" = inline(Option<FlowAxes>), Query, description = "Grouping. Defaults to `class`."),
         SpanParameters, FullPageParameters, ReadParameters),
     responses((status = 200, body = List<CellView>)))]
-async fn matrix(api: Api, request: ListRequest) -> Reply {
+async fn get_flow_matrix(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     parameters.all_of("by", &FlowAxes::words())?;
@@ -109,13 +109,13 @@ async fn scan_matrix(
 /// List the devices that rely on a server
 ///
 /// Lists the inside hosts whose connections the device accepted, by site.
-#[describe(tag = "devices", operation_id = "list_device_dependents",
+#[describe(tag = "devices",
     params(("id" = String, Path, description = "Device ID of the server."),
         ("contacted" = Option<bool>, Query, description = "Also list the devices that the server \
             connects to, as when it polls them."),
         SpanParameters, FullPageParameters, ReadParameters),
     responses((status = 200, body = List<DependentView>)))]
-async fn dependents(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
+async fn list_device_dependents(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let id: DeviceId = id.parse().map_err(|cause| Problem::parameter("id", cause))?;

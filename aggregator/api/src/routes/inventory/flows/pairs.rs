@@ -18,7 +18,7 @@ use crate::routes::inventory::flows::groups::totals_view;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/flows/pairs" => list: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/flows/pairs" => list_flow_pairs: SEE, Sites, Scan, Seconds, List, Bearer;
 }
 
 struct Pair {
@@ -38,7 +38,7 @@ struct Pairs {
 /// List the pairs of hosts with traffic
 ///
 /// The largest first. `from` and `to` name groups as `/flows/matrix` does.
-#[describe(tag = "events", operation_id = "list_flow_pairs",
+#[describe(tag = "events",
     params(("by" = inline(Option<FlowAxes>), Query, description = "Grouping. Defaults to `class`."),
         ("from" = Option<String>, Query, description = "The group of the hosts that opened the flows."),
         ("to" = Option<String>, Query, description = "The group of the hosts that they contacted."),
@@ -47,7 +47,7 @@ struct Pairs {
         ("port" = Option<u16>, Query, description = "The server's port."),
         SpanParameters, PageParameters, ReadParameters),
     responses((status = 200, body = List<PairView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_flow_pairs(api: Api, request: ListRequest) -> Reply {
     reused(api, request, answer).await
 }
 

@@ -15,8 +15,8 @@ use crate::query::table::table_layout;
 use crate::routes::prelude::*;
 
 operations! {
-    POST "/api/v1/networks/import" => networks: PLAN, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/networks/addresses/import" => addresses: PLAN, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/networks/import" => import_networks: PLAN, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/networks/addresses/import" => import_addresses: PLAN, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// Import site networks from CSV
@@ -24,13 +24,13 @@ operations! {
 /// Columns: `prefix`, and optionally `site`, `mask`, `name`, `vlan`, `zone` and `shared`. Networks
 /// and columns that are not in the file keep their values. If any line is invalid, nothing is
 /// imported and the error's `detail` has a line for each. Returns 409 at apply version 1.
-#[describe(tag = "networks", operation_id = "import_networks",
+#[describe(tag = "networks",
     request_body(content = String, content_type = "text/csv", description = "Networks as CSV or xlsx."),
     params(("site" = Option<String>, Query, description = "Site of the rows that name none."),
         ("dry_run" = Option<bool>, Query, description = "Validate and count only."),
         TableParameters),
     responses((status = 200, body = NetworksImported)))]
-async fn networks(api: Api, asked: Asked, Table(text): Table) -> Reply {
+async fn import_networks(api: Api, asked: Asked, Table(text): Table) -> Reply {
     let parameters = asked.parameters();
     let choices = TableParameters::read(&parameters)?;
     let dry_run = parameters.read("dry_run")?.unwrap_or(false);
@@ -51,7 +51,7 @@ async fn networks(api: Api, asked: Asked, Table(text): Table) -> Reply {
 /// table with the columns `ip`, `mac`, and optionally `site`, `state` and `expires`. A row that is no address is
 /// skipped. For an invalid site or expiry nothing is imported, and the error's `detail` has a line for each.
 /// Returns 409 at apply version 1.
-#[describe(tag = "networks", operation_id = "import_addresses",
+#[describe(tag = "networks",
     request_body(content = String, content_type = "text/csv", description = "The table as CSV or xlsx."),
     params(("site" = Option<String>, Query, description = "Site of the rows that name none."),
         ("max_per_mac" = Option<u32>, Query, minimum = 1, description = "A MAC address with more \
@@ -59,7 +59,7 @@ async fn networks(api: Api, asked: Asked, Table(text): Table) -> Reply {
         ("dry_run" = Option<bool>, Query, description = "Validate and count only."),
         TableParameters),
     responses((status = 200, body = AddressesImported)))]
-async fn addresses(api: Api, asked: Asked, Table(text): Table) -> Reply {
+async fn import_addresses(api: Api, asked: Asked, Table(text): Table) -> Reply {
     let parameters = asked.parameters();
     let choices = TableParameters::read(&parameters)?;
     let dry_run = parameters.read("dry_run")?.unwrap_or(false);

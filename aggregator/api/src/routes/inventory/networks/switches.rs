@@ -15,16 +15,16 @@ use crate::query::propose::label;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/networks/switches" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/networks/switches" => locate: LABEL, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/networks/ports/import" => import: PLAN, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/networks/switches" => list_switches: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/networks/switches" => locate_switch: LABEL, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/networks/ports/import" => import_ports: PLAN, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// List switches
-#[describe(tag = "networks", operation_id = "list_switches",
+#[describe(tag = "networks",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<SwitchView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_switches(api: Api, request: ListRequest) -> Reply {
     let state = api.view(&request.asked);
     request.answer(
         &state,
@@ -82,10 +82,10 @@ fn all(state: &crate::query::view::View<'_>) -> BTreeMap<String, SwitchView> {
 /// Set the location of a switch or an access point
 ///
 /// Its devices inherit it, unless they have a location of their own.
-#[describe(tag = "networks", operation_id = "locate_switch",
+#[describe(tag = "networks",
     request_body = NewSwitchLocation,
     responses((status = 204, description = "The location is set.")))]
-async fn locate(api: Api, asked: Asked, Body(new): Body<NewSwitchLocation>) -> Reply {
+async fn locate_switch(api: Api, asked: Asked, Body(new): Body<NewSwitchLocation>) -> Reply {
     let site = Sites::for_change(&api, &asked, new.site.as_deref())
         .await?
         .resolve("")
@@ -107,13 +107,13 @@ async fn locate(api: Api, asked: Asked, Body(new): Body<NewSwitchLocation>) -> R
 ///
 /// Takes the output of `show mac address-table` and its like. A prompt such as `sw-1#show mac address-table` names the switch
 /// of the rows below it. Returns 409 before apply version 3.
-#[describe(tag = "networks", operation_id = "import_ports",
+#[describe(tag = "networks",
     request_body(content = String, content_type = "text/csv", description = "The output as text, with at most 200,000 addresses."),
     params(("site" = Option<String>, Query, description = "Site of the switches. Optional if there is only one."),
         ("switch" = Option<String>, Query, description = "Name or address of the switch, for rows that follow no prompt."),
         ("dry_run" = Option<bool>, Query, description = "Validate and count only.")),
     responses((status = 200, body = PortsImported)))]
-async fn import(api: Api, asked: Asked, Table(text): Table) -> Reply {
+async fn import_ports(api: Api, asked: Asked, Table(text): Table) -> Reply {
     let parameters = asked.parameters();
     let (dry_run, switch) =
         (parameters.read("dry_run")?.unwrap_or(false), label("switch", parameters.one("switch")?)?);

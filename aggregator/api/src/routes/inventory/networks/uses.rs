@@ -12,9 +12,9 @@ use crate::query::inventory::uses::{self, Entry};
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/networks/uses" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/networks/uses" => set: PLAN, Sites, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/networks/uses" => remove: PLAN, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/networks/uses" => list_address_uses: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/networks/uses" => set_address_use: PLAN, Sites, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/networks/uses" => delete_address_use: PLAN, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn use_view(entry: &Entry) -> UseView {
@@ -37,11 +37,11 @@ fn key(entry: &Entry) -> Vec<u8> {
 /// List shared addresses and declared uses
 ///
 /// An address that a declaration or the zone of its network covers has no entry of its own.
-#[describe(tag = "networks", operation_id = "list_address_uses",
+#[describe(tag = "networks",
     params(("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<UseView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_address_uses(api: Api, request: ListRequest) -> Reply {
     reused(api, request, answer).await
 }
 
@@ -59,10 +59,10 @@ async fn answer(api: Api, request: ListRequest) -> Reply {
 /// Declare the use of an address
 ///
 /// The declaration overrides all signs. Returns 409 below apply version 4.
-#[describe(tag = "networks", operation_id = "set_address_use",
+#[describe(tag = "networks",
     request_body = NewUse,
     responses((status = 200, body = UseView)))]
-async fn set(api: Api, asked: Asked, Body(new): Body<NewUse>) -> Reply {
+async fn set_address_use(api: Api, asked: Asked, Body(new): Body<NewUse>) -> Reply {
     let address = new.address.parse().map_err(|cause: String| Problem::field("/address", cause))?;
     let kind = Use::ALL.iter().copied().find(|kind| kind.as_str() == new.kind);
     let kind =
@@ -76,11 +76,11 @@ async fn set(api: Api, asked: Asked, Body(new): Body<NewUse>) -> Reply {
 }
 
 /// Withdraw the declared use of an address
-#[describe(tag = "networks", operation_id = "delete_address_use",
+#[describe(tag = "networks",
     params(("address" = String, Query, description = "IP address, prefix or MAC address, as declared."),
         ("site" = Option<String>, Query, description = "Site ID. Optional if there is only one site.")),
     responses((status = 204, description = "The signs in the traffic decide again.")))]
-async fn remove(api: Api, asked: Asked) -> Reply {
+async fn delete_address_use(api: Api, asked: Asked) -> Reply {
     let address = asked.parameters().read("address")?;
     let address = address.ok_or_else(|| Problem::parameter("address", "'address' is required"))?;
     let site: Option<String> = asked.parameters().read("site")?;

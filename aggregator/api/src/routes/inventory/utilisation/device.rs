@@ -15,7 +15,7 @@ use crate::routes::prelude::*;
 const ONLINE: Duration = Duration::from_mins(15);
 
 operations! {
-    GET "/api/v1/devices/{id}/utilisation" => one: SEE, Sites, Scan, Seconds, Never, Bearer;
+    GET "/api/v1/devices/{id}/utilisation" => get_utilisation: SEE, Sites, Scan, Seconds, Never, Bearer;
 }
 
 fn add_use_totals(totals: &mut UseTotals, hour: &HourOfUse) {
@@ -41,10 +41,10 @@ fn reason(signal: Option<Signal>, is_hidden: bool, hours: &[HourOfUse]) -> &'sta
 /// Get a device's utilisation
 ///
 /// Whether it is online and in use, and its use by date and by hour of the week. Silence is unknown, never idle.
-#[describe(tag = "devices", operation_id = "get_utilisation",
+#[describe(tag = "devices",
     params(("id" = String, Path, description = "Device ID, or a unique name, address or serial number."), CalendarParameters, ReadParameters),
     responses((status = 200, body = Utilisation)))]
-async fn one(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_utilisation(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let (id, packs) = (api.resolve_device(&asked, &id).await?, api.packs(&asked).await?);

@@ -20,7 +20,7 @@ use crate::routes::prelude::*;
 const NAMED_MAX: usize = 1_000;
 
 operations! {
-    GET "/api/v1/utilisation" => list: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/utilisation" => list_utilisation: SEE, Sites, Scan, Seconds, List, Bearer;
 }
 
 fn site_of(device: &Device) -> Option<&SiteId> {
@@ -30,13 +30,13 @@ fn site_of(device: &Device) -> Option<&SiteId> {
 /// List the utilisation of fleets
 ///
 /// Covers imaging, pumps, monitors, ventilators and analysers. The largest fleet comes first.
-#[describe(tag = "devices", operation_id = "list_utilisation",
+#[describe(tag = "devices",
     params(("by" = inline(Option<FleetAxes>), Query, description = "`model` (the default), `class`, or `site` for each class at each site."),
         ("site" = Option<String>, Query, description = "Only units that were last seen at this site."),
         ("class" = Option<String>, Query, description = "Only this class and its subclasses."),
         CalendarParameters, FullPageParameters, ReadParameters),
     responses((status = 200, body = List<FleetUse>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_utilisation(api: Api, request: ListRequest) -> Reply {
     reused(api, request, answer).await
 }
 

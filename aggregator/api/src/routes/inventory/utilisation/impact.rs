@@ -7,20 +7,20 @@ use crate::query::inventory::impact::{Outage, assess};
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/impact" => impact: SEE, Sites, Scan, Seconds, Never, Bearer;
+    GET "/api/v1/impact" => get_impact: SEE, Sites, Scan, Seconds, Never, Bearer;
 }
 
 /// Get the impact of an outage
 ///
 /// Lists the medical devices that are attached to a switch or access point, or that exchange traffic with a server.
-#[describe(tag = "devices", operation_id = "get_impact",
+#[describe(tag = "devices",
     params(("of" = String, Query, description = "A device's ID, name or address, or a switch or access point as attachments name it."),
         ("site" = Option<String>, Query, description = "Site of the device, switch or access point, if several have its name."),
         ("at" = Option<String>, Query, description = "Time of the outage. Defaults to now."),
         ("hours" = Option<u32>, Query, description = "Length of the quiet windows, from 1 to 24. Defaults to 2."),
         CalendarParameters, ReadParameters),
     responses((status = 200, body = Impact)))]
-async fn impact(api: Api, asked: Asked) -> Reply {
+async fn get_impact(api: Api, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let name = parameters
         .one("of")?

@@ -24,18 +24,18 @@ const AGE_MAX: Duration = Duration::from_mins(10);
 const NOTICE: HeaderName = HeaderName::from_static("wardmesh-notice");
 
 operations! {
-    GET "/api/v1/groups/{name}/feed" => fetch: SEE, Sites, Page, Seconds, Feed, Group;
+    GET "/api/v1/groups/{name}/feed" => fetch_group: SEE, Sites, Page, Seconds, Feed, Group;
 }
 
 /// Fetch a device group as a list
 ///
 /// Accepts the group's token, also as the password of HTTP Basic. If the data is unavailable, or the
 /// policy is not approved, the answer is an error and never a shorter list.
-#[describe(tag = "policies", operation_id = "fetch_group",
+#[describe(tag = "policies",
     params(("name" = String, Path, description = "Group name."),
         ("format" = Option<String>, Query, description = "`pan-os` (the default), `fortigate`, `macs`, `check-point` or `ise`.")),
     responses((status = 200, content((String = "text/plain"), (Object = "application/json")))))]
-async fn fetch(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn fetch_group(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let format = asked.parameters().read("format")?.unwrap_or(ListFormat::PanOs);
     api.catch_up().await?;
     let group = find(&api, &asked, &name)?;

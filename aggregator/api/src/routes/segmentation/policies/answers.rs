@@ -10,7 +10,7 @@ use super::changed;
 use crate::routes::prelude::*;
 
 operations! {
-    POST "/api/v1/policies/{name}/answers" => answer: APPROVE, Tenant, Scan, Seconds, Never, Bearer;
+    POST "/api/v1/policies/{name}/answers" => answer_policy: APPROVE, Tenant, Scan, Seconds, Never, Bearer;
 }
 
 /// The first of some answers that changes the rules. Refuses an unknown question or answer.
@@ -27,11 +27,11 @@ pub(super) fn first_change(answers: &BTreeMap<String, String>) -> Result<Option<
 /// Answer the questions of a policy's approval at one site
 ///
 /// The answers `yes`, `network` and `internet` add rules in a new revision, which is simulated and approved like any other.
-#[describe(tag = "policies", operation_id = "answer_policy",
+#[describe(tag = "policies",
     request_body = AnswerPolicy,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicyView)))]
-async fn answer(
+async fn answer_policy(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,

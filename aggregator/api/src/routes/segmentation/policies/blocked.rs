@@ -16,9 +16,9 @@ use crate::query::segmentation::rule_uses::RuleUses;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/policies/{name}/blocked" => list: SEE, Sites, Scan, Seconds, List, Bearer;
-    POST "/api/v1/policies/{name}/allow" => allow: ALLOW, Tenant, Scan, Seconds, Never, Bearer;
-    GET "/api/v1/policies/{name}/rules" => list_rules: SEE, Sites, Scan, Seconds, List, Bearer;
+    GET "/api/v1/policies/{name}/blocked" => list_blocked_calls: SEE, Sites, Scan, Seconds, List, Bearer;
+    POST "/api/v1/policies/{name}/allow" => allow_blocked_calls: ALLOW, Tenant, Scan, Seconds, Never, Bearer;
+    GET "/api/v1/policies/{name}/rules" => list_policy_rules: SEE, Sites, Scan, Seconds, List, Bearer;
 }
 
 fn blocked_calls(group: &Group<'_>, history: &History<'_>) -> BlockedCalls {
@@ -44,12 +44,12 @@ fn blocked_calls(group: &Group<'_>, history: &History<'_>) -> BlockedCalls {
 /// List the calls that a policy's deployed rules have blocked
 ///
 /// They are grouped by network and service, with interruptions first. A site without a confirmed deployment has none.
-#[describe(tag = "policies", operation_id = "list_blocked_calls",
+#[describe(tag = "policies",
     params(("name" = String, Path, description = "Policy name."),
         ("site" = Option<String>, Query, description = "Filter by site."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<BlockedCalls>)))]
-async fn list(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply {
+async fn list_blocked_calls(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply {
     let asked = &request.asked;
     let site = asked.parameters().one("site")?;
     api.policy(asked, &name, None)?;
@@ -79,11 +79,11 @@ async fn list(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply
 /// Propose the smallest revision that lets some blocked calls pass
 ///
 /// The revision is simulated and approved like any other.
-#[describe(tag = "policies", operation_id = "allow_blocked_calls",
+#[describe(tag = "policies",
     request_body = AllowCalls,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicyView)))]
-async fn allow(
+async fn allow_blocked_calls(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,
@@ -98,13 +98,13 @@ async fn allow(
 /// List a policy's rules with the time of their last use
 ///
 /// This replays the recorded traffic, so it works before a deployment too.
-#[describe(tag = "policies", operation_id = "list_policy_rules",
+#[describe(tag = "policies",
     params(("name" = String, Path, description = "Policy name."),
         ("site" = Option<String>, Query, description = "Use only this site's traffic."),
         ("revision" = Option<u64>, Query, description = "Revision; by default the latest."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<RuleUse>)))]
-async fn list_rules(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply {
+async fn list_policy_rules(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply {
     reused(api, request, |api, request| used_rules(api, name, request)).await
 }
 

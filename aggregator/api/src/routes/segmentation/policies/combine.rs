@@ -7,7 +7,7 @@ use crate::routes::prelude::*;
 use crate::routes::segmentation::groups::matching;
 
 operations! {
-    GET "/api/v1/sites/{id}/rules" => combine: SEE, Sites, Page, Seconds, File, Bearer;
+    GET "/api/v1/sites/{id}/rules" => combine_policies: SEE, Sites, Page, Seconds, File, Bearer;
 }
 
 /// The devices of `vlan` and `device`; `None` for all.
@@ -32,13 +32,13 @@ async fn selected(
 ///
 /// Blocking rules come from each approved revision, and monitoring rules from each latest simulation.
 /// The header names those that are left out.
-#[describe(tag = "policies", operation_id = "combine_policies",
+#[describe(tag = "policies",
     params(("id" = String, Path, description = "Site ID."),
         ("vlan" = Option<Vec<u16>>, Query, description = "Only devices in these VLANs."),
         ("device" = Option<Vec<String>>, Query, description = "Only these devices."),
         ExportParameters),
     responses((status = 200, content((String = "text/plain")))))]
-async fn combine(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn combine_policies(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let request = read_request(&api, &asked, &parameters)?;
     api.prepare_policies(&asked).await?;

@@ -9,16 +9,16 @@ use crate::query::segmentation::policies::block_refusal;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/findings/{id}/consequences" => get: SEE, Sites, Scan, Seconds, Never, Bearer;
+    GET "/api/v1/findings/{id}/consequences" => get_finding_consequences: SEE, Sites, Scan, Seconds, Never, Bearer;
 }
 
 /// Preview a finding's block and the care that is at stake
 ///
 /// It changes nothing. `POST /findings/{id}/block` proposes the block.
-#[describe(tag = "findings", operation_id = "get_finding_consequences",
+#[describe(tag = "findings",
     params(("id" = String, Path, description = "Finding ID."), ReadParameters),
     responses((status = 200, body = FindingConsequences)))]
-async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_finding_consequences(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let missing = || Problem::no_such("finding", &id);
     let finding = api.finding(&asked.principal, id.parse().map_err(|_| missing())?).await?;

@@ -6,8 +6,8 @@ use wardmesh_model::segmentation::policies::exempt::{ChangeDoNotBlock, DoNotBloc
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/sites/{id}/do-not-block" => get: SEE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/sites/{id}/do-not-block" => change: APPROVE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/sites/{id}/do-not-block" => get_do_not_block: SEE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/sites/{id}/do-not-block" => change_do_not_block: APPROVE, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn do_not_block(state: &View<'_>, site: &SiteId) -> DoNotBlock {
@@ -18,10 +18,10 @@ fn do_not_block(state: &View<'_>, site: &SiteId) -> DoNotBlock {
 }
 
 /// Get a site's do-not-block list
-#[describe(tag = "policies", operation_id = "get_do_not_block",
+#[describe(tag = "policies",
     params(("id" = String, Path, description = "Site ID."), ReadParameters),
     responses((status = 200, body = DoNotBlock)))]
-async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_do_not_block(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let site = api.site_named(&asked, &id)?;
     let state = api.view(&asked);
@@ -29,11 +29,11 @@ async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
 }
 
 /// Change a site's do-not-block list
-#[describe(tag = "policies", operation_id = "change_do_not_block",
+#[describe(tag = "policies",
     request_body = ChangeDoNotBlock,
     params(("id" = String, Path, description = "Site ID.")),
     responses((status = 200, body = DoNotBlock)))]
-async fn change(
+async fn change_do_not_block(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

@@ -15,8 +15,8 @@ use crate::routes::prelude::*;
 const TOKEN_NOTICE: Duration = Duration::from_hours(30 * 24);
 
 operations! {
-    GET "/api/v1/policies/{name}/export" => export: SEE, Sites, Scan, Seconds, File, Basic;
-    GET "/api/v1/policies/{name}/probes" => list_probes: SEE, Sites, Scan, Seconds, Never, Bearer;
+    GET "/api/v1/policies/{name}/export" => export_policy: SEE, Sites, Scan, Seconds, File, Basic;
+    GET "/api/v1/policies/{name}/probes" => get_policy_probes: SEE, Sites, Scan, Seconds, Never, Bearer;
 }
 
 pub(super) fn required<T>(name: &str, value: Option<T>) -> Result<T, Problem> {
@@ -88,13 +88,13 @@ pub(super) fn answer(format: Format, text: String) -> Response {
 ///
 /// The default is monitor mode. A node that cannot confirm that its state is current answers 503.
 /// A token is also accepted as the password of HTTP Basic.
-#[describe(tag = "policies", operation_id = "export_policy",
+#[describe(tag = "policies",
     params(("name" = String, Path, description = "Policy name."),
         ("site" = String, Query, description = "Site ID."),
         ("revision" = Option<u64>, Query, description = "Revision; by default the latest, or with `enforce` that of the last complete approval."),
         ExportParameters),
     responses((status = 200, content((String = "text/plain"), (String = "application/mud+json")))))]
-async fn export(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn export_policy(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let site = required("site", parameters.one("site")?)?;
     let request = read_request(&api, &asked, &parameters)?;
@@ -105,12 +105,12 @@ async fn export(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
 }
 
 /// Get connections to test a virtual patch with
-#[describe(tag = "policies", operation_id = "get_policy_probes",
+#[describe(tag = "policies",
     params(("name" = String, Path, description = "Policy name."),
         ("site" = String, Query, description = "Site ID."),
         ("consistency" = Option<String>, Query, description = "Ignored: the read is always linearizable.")),
     responses((status = 200, body = PolicyProbes)))]
-async fn list_probes(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn get_policy_probes(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let site = required("site", asked.parameters().one("site")?)?;
     api.prepare_policies(&asked).await?;
     let found =

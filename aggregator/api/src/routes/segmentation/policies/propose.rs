@@ -22,7 +22,7 @@ use crate::query::segmentation::policies::refusal;
 use crate::routes::prelude::*;
 
 operations! {
-    POST "/api/v1/policies/{name}/learn" => learn: ALLOW, Tenant, Scan, Seconds, Never, Bearer;
+    POST "/api/v1/policies/{name}/learn" => learn_policy: ALLOW, Tenant, Scan, Seconds, Never, Bearer;
     POST "/api/v1/patches" => create_patch: JUDGE, Tenant, Scan, Seconds, Never, Bearer;
 }
 
@@ -71,11 +71,11 @@ fn learned_selector(
 /// Learn a draft from recorded traffic
 ///
 /// Learning a policy again keeps the entries that people wrote.
-#[describe(tag = "policies", operation_id = "learn_policy",
+#[describe(tag = "policies",
     request_body = LearnPolicy,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicyView)))]
-async fn learn(
+async fn learn_policy(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,
@@ -119,7 +119,7 @@ async fn learn(
 /// Propose a virtual patch for an advisory
 ///
 /// The patch is a policy with the advisory's ID as its name. The answer is 409 if no network rule can help.
-#[describe(tag = "policies", operation_id = "create_patch",
+#[describe(tag = "policies",
     request_body = NewPatch,
     responses((status = 200, body = PolicyView)))]
 async fn create_patch(api: Api, asked: Asked, Body(new): Body<NewPatch>) -> Reply {

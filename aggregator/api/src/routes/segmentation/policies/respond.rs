@@ -22,8 +22,8 @@ const BLOCK_DEFAULT: Duration = Duration::from_hours(24);
 const BLOCK_MAX: Duration = Duration::from_hours(30 * 24);
 
 operations! {
-    POST "/api/v1/findings/{id}/block" => block: JUDGE, Tenant, Scan, Seconds, Never, Bearer;
-    POST "/api/v1/findings/{id}/allow" => allow: ALLOW, Tenant, Scan, Seconds, Never, Bearer;
+    POST "/api/v1/findings/{id}/block" => propose_block: JUDGE, Tenant, Scan, Seconds, Never, Bearer;
+    POST "/api/v1/findings/{id}/allow" => propose_allowance: ALLOW, Tenant, Scan, Seconds, Never, Bearer;
 }
 
 /// An incident or a finding of one site, with its first site.
@@ -43,11 +43,16 @@ async fn finding_at_site(api: &Api, asked: &Asked, id: &str) -> Result<(Finding,
 ///
 /// An incident's offenders are its acting hosts. The block is a policy named `block-` and the finding's ID, and covers the sites that they reached.
 /// Until it ends, a further proposal adds its offenders and sets a new end. A new offender never shortens it.
-#[describe(tag = "policies", operation_id = "propose_block",
+#[describe(tag = "policies",
     request_body = NewBlock,
     params(("id" = String, Path, description = "Finding ID.")),
     responses((status = 200, body = PolicyView)))]
-async fn block(api: Api, Path(id): Path<String>, asked: Asked, Body(new): Body<NewBlock>) -> Reply {
+async fn propose_block(
+    api: Api,
+    Path(id): Path<String>,
+    asked: Asked,
+    Body(new): Body<NewBlock>,
+) -> Reply {
     api.prepare_policies(&asked).await?;
     let lifetime = new
         .duration
@@ -74,11 +79,11 @@ async fn block(api: Api, Path(id): Path<String>, asked: Asked, Body(new): Body<N
 /// Propose the smallest revision that lets a finding's blocked traffic pass
 ///
 /// Takes a `policy-interruption` or `policy-violated` finding. The revision is simulated and approved like any other.
-#[describe(tag = "policies", operation_id = "propose_allowance",
+#[describe(tag = "policies",
     request_body = NewAllowance,
     params(("id" = String, Path, description = "Finding ID.")),
     responses((status = 200, body = PolicyView)))]
-async fn allow(
+async fn propose_allowance(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

@@ -17,7 +17,7 @@ use crate::routes::prelude::*;
 use crate::routes::segmentation::policies::reach::{reach_group, reach_table};
 
 operations! {
-    GET "/api/v1/policies/{name}/review" => get: SEE, Sites, Scan, Seconds, Never, Bearer;
+    GET "/api/v1/policies/{name}/review" => review_policy: SEE, Sites, Scan, Seconds, Never, Bearer;
 }
 
 pub(super) fn review_view(
@@ -75,14 +75,14 @@ pub(super) fn review_view(
 /// Review a policy at one site before its approval
 ///
 /// Unlike a simulation, it records nothing.
-#[describe(tag = "policies", operation_id = "review_policy",
+#[describe(tag = "policies",
     params(("name" = String, Path, description = "Policy name."),
         ("site" = String, Query, description = "Site ID."),
         ("revision" = Option<u64>, Query, description = "Revision; by default the latest."),
         ("format" = Option<String>, Query, description = "The export format, which decides whether IPv6 is covered; by default `nftables`."),
         ("consistency" = Option<String>, Query, description = "Ignored: the read is always linearizable.")),
     responses((status = 200, body = SiteReview)))]
-async fn get(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn review_policy(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let site = parameters.one("site")?.ok_or_else(|| Problem::parameter("site", "is required"))?;
     let cover = parameters.read::<Format>("format")?.map(|one| one.ipv6).unwrap_or_default();

@@ -12,19 +12,19 @@ use crate::routes::prelude::*;
 use crate::routes::segmentation::policies::view::summary_policy;
 
 operations! {
-    GET "/api/v1/policies/{name}/revisions" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    GET "/api/v1/policies/{name}/diff" => compare: SEE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/policies/{name}/rollback" => roll_back: ALLOW, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/policies/{name}/revisions" => list_policy_revisions: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/policies/{name}/diff" => diff_policy: SEE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/policies/{name}/rollback" => roll_back_policy: ALLOW, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// List the revisions of a policy
 ///
 /// Oldest first. The latest 32 are kept, and any that a site has approved or deployed.
-#[describe(tag = "policies", operation_id = "list_policy_revisions",
+#[describe(tag = "policies",
     params(("name" = String, Path, description = "Policy name."),
         FullPageParameters, ReadParameters),
     responses((status = 200, body = List<PolicyView>)))]
-async fn list(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply {
+async fn list_policy_revisions(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply {
     api.policy(&request.asked, &name, None)?;
     let state = api.view(&request.asked);
     request.answer(
@@ -36,13 +36,13 @@ async fn list(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply
 }
 
 /// Compare two revisions of a policy
-#[describe(tag = "policies", operation_id = "diff_policy",
+#[describe(tag = "policies",
     params(("name" = String, Path, description = "Policy name."),
         ("from" = Option<u64>, Query, description = "By default the revision before `to`."),
         ("to" = Option<u64>, Query, description = "By default the latest revision."),
         ReadParameters),
     responses((status = 200, body = PolicyDiff)))]
-async fn compare(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
+async fn diff_policy(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let new = api.policy(&asked, &name, parameters.read("to")?)?;
@@ -55,11 +55,11 @@ async fn compare(api: Api, Path(name): Path<String>, asked: Asked) -> Reply {
 }
 
 /// Restore an earlier revision as the next one
-#[describe(tag = "policies", operation_id = "roll_back_policy",
+#[describe(tag = "policies",
     request_body = PolicyRollback,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicyView)))]
-async fn roll_back(
+async fn roll_back_policy(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,

@@ -16,9 +16,9 @@ use crate::routes::prelude::*;
 use crate::routes::segmentation::policies::view::whole_policy;
 
 operations! {
-    POST "/api/v1/policies/{name}/approve" => approve: APPROVE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/policies/{name}/confirm" => confirm: ALLOW, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/policies/{name}/withdraw" => withdraw: APPROVE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/policies/{name}/approve" => approve_policy: APPROVE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/policies/{name}/confirm" => confirm_policy: ALLOW, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/policies/{name}/withdraw" => withdraw_policy: APPROVE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Approve a simulated revision for enforcement
@@ -27,11 +27,11 @@ operations! {
 /// Neither may have issued the other's token.
 /// If the cluster fails between two sites, the error names those that were approved.
 /// With `http.require_mfa`, only a console session of a person with a second factor can approve.
-#[describe(tag = "policies", operation_id = "approve_policy",
+#[describe(tag = "policies",
     request_body = ApprovePolicy,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicyView)))]
-async fn approve(
+async fn approve_policy(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,
@@ -77,11 +77,11 @@ fn check_answers(
 ///
 /// If `loaded` has monitoring rules, the status becomes `monitoring`. If it lacks the stamp, the answer is 409 and nothing changes.
 /// Repeating a check only records its time.
-#[describe(tag = "policies", operation_id = "confirm_policy",
+#[describe(tag = "policies",
     request_body = ConfirmPolicy,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicyView)))]
-async fn confirm(
+async fn confirm_policy(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,
@@ -114,11 +114,11 @@ async fn confirm(
 /// End a policy's approval and deployment at a site
 ///
 /// For a patch, the exposures that it mitigated reopen.
-#[describe(tag = "policies", operation_id = "withdraw_policy",
+#[describe(tag = "policies",
     request_body = WithdrawPolicy,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicyView)))]
-async fn withdraw(
+async fn withdraw_policy(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,

@@ -14,7 +14,7 @@ use crate::query::long_reads::visible_devices;
 use crate::routes::prelude::*;
 
 operations! {
-    PUT "/api/v1/policies/{name}" => set: ALLOW, Tenant, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/policies/{name}" => set_policy: ALLOW, Tenant, Page, Seconds, Never, Bearer;
 }
 
 fn read_file(text: &str) -> Result<Definition, String> {
@@ -113,7 +113,7 @@ pub(super) async fn check_selector(
     request_body = NewPolicy,
     params(("name" = String, Path, description = "Policy name, at most 80 bytes.")),
     responses((status = 200, body = PolicyView)))]
-async fn set(
+async fn set_policy(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,

@@ -22,7 +22,7 @@ use crate::routes::segmentation::policies::review::review_view;
 const LISTED_MAX: usize = 10_000;
 
 operations! {
-    POST "/api/v1/policies/{name}/simulate" => run: JUDGE, Sites, Scan, Seconds, Never, Bearer;
+    POST "/api/v1/policies/{name}/simulate" => simulate_policy: JUDGE, Sites, Scan, Seconds, Never, Bearer;
 }
 
 fn policy_simulation(
@@ -112,11 +112,11 @@ fn site_simulation(outcome: &Outcome<'_>, has_table: bool) -> SiteSimulation {
 }
 
 /// List the recorded flows that a policy would have blocked
-#[describe(tag = "policies", operation_id = "simulate_policy",
+#[describe(tag = "policies",
     request_body = SimulatePolicy,
     params(("name" = String, Path, description = "Policy name.")),
     responses((status = 200, body = PolicySimulation)))]
-async fn run(
+async fn simulate_policy(
     api: Api,
     Path(name): Path<String>,
     asked: Asked,

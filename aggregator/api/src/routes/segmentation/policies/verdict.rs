@@ -11,7 +11,7 @@ use super::export::required;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/sites/{id}/reach" => get: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/sites/{id}/reach" => get_reach: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
 const IN_FORCE: &str = "in-force";
@@ -94,7 +94,7 @@ async fn address(
 /// Tell whether a host may reach another on a port
 ///
 /// It asks the policies, patches and blocks that are deployed or simulated at the site, and names each deciding rule.
-#[describe(tag = "policies", operation_id = "get_reach",
+#[describe(tag = "policies",
     params(("id" = String, Path, description = "Site ID."),
         ("from" = String, Query, description = "The client: an address, or a device's ID or name."),
         ("to" = String, Query, description = "The server, likewise."),
@@ -102,7 +102,7 @@ async fn address(
         ("protocol" = Option<String>, Query, description = "`tcp`, the default, or `udp`."),
         ("consistency" = Option<String>, Query, description = "Ignored: the read is always linearizable.")),
     responses((status = 200, body = ReachAnswer)))]
-async fn get(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn get_reach(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let port = required("port", parameters.read("port")?)?;
     let protocol = parameters.read("protocol")?.unwrap_or(Protocol::TCP);

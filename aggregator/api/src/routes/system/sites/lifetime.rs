@@ -10,9 +10,9 @@ use crate::routes::prelude::*;
 use crate::routes::system::sites::site_view;
 
 operations! {
-    PUT "/api/v1/sites/{id}/end-date" => set_end: RUN, Tenant, Page, Seconds, Never, Bearer;
-    POST "/api/v1/sites/{id}/retire" => retire: RUN, Tenant, Page, Seconds, Never, Bearer;
-    POST "/api/v1/sites/{id}/reopen" => reopen: RUN, Tenant, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/sites/{id}/end-date" => set_site_end_date: RUN, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/sites/{id}/retire" => retire_site: RUN, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/sites/{id}/reopen" => reopen_site: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// Reads an end date. A past one is refused, because a mistyped year would revoke the site's sensors.
@@ -28,11 +28,11 @@ pub(super) fn end_date(text: &str, now: Timestamp) -> Result<Timestamp, Problem>
 }
 
 /// Set or clear the date on which a site is retired
-#[describe(tag = "sites", operation_id = "set_site_end_date",
+#[describe(tag = "sites",
     params(("id" = String, Path, description = "Site ID.")),
     request_body = SiteEndDate,
     responses((status = 200, body = SiteView)))]
-async fn set_end(
+async fn set_site_end_date(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,
@@ -46,11 +46,11 @@ async fn set_end(
 /// Retire a site
 ///
 /// Revokes its sensors and enrolment tokens. Devices that no other site has seen leave the current figures. Their history stays.
-#[describe(tag = "sites", operation_id = "retire_site",
+#[describe(tag = "sites",
     params(("id" = String, Path, description = "Site ID.")),
     request_body = SiteRetirement,
     responses((status = 200, body = SiteView)))]
-async fn retire(
+async fn retire_site(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,
@@ -92,11 +92,11 @@ async fn equipment_of(api: &Api, asked: &Asked, site: SiteId) -> Result<Vec<Devi
 /// Reopen a retired site
 ///
 /// Clears its end date. Revoked sensors stay revoked: enrol them again.
-#[describe(tag = "sites", operation_id = "reopen_site",
+#[describe(tag = "sites",
     params(("id" = String, Path, description = "Site ID.")),
     request_body = SiteReason,
     responses((status = 200, body = SiteView)))]
-async fn reopen(
+async fn reopen_site(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

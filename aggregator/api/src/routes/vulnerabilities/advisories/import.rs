@@ -14,7 +14,7 @@ use crate::routes::prelude::*;
 use crate::routes::vulnerabilities::feeds;
 
 operations! {
-    POST "/api/v1/advisories/import" => import: RUN, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/advisories/import" => import_advisories: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
 fn imported_of(notice: &Notice) -> Imported {
@@ -33,7 +33,7 @@ fn imported_of(notice: &Notice) -> Imported {
 /// Accepts CSAF 2.0 and 2.1, NVD 2.0 feeds and API pages, CVE JSON 5 and OSV records, each alone
 /// or in an archive, CISA's Known Exploited Vulnerabilities catalogue, or FIRST's EPSS scores.
 /// Replaces the publisher's document with the same ID, unless that is newer. Returns 409 before apply version 4.
-#[describe(tag = "advisories", operation_id = "import_advisories",
+#[describe(tag = "advisories",
     params(("force" = Option<bool>, Query, description = "Replace KEV or EPSS data even with an \
         older version."),
         ("filter" = inline(Option<RecordFilters>), Query, description = "Which of several CVE records \
@@ -42,7 +42,7 @@ fn imported_of(notice: &Notice) -> Imported {
     request_body(description = "The document, at most 50 MiB.",
         content((Object = "application/json"), (String = "text/csv"))),
     responses((status = 200, body = Imported)))]
-async fn import(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
+async fn import_advisories(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {
     // An import commits several intents. Its documents need the newest apply version of them.
     api.check_version(&asked, asked.principal.write_documents(Vec::new()))?;
     let parameters = asked.parameters();

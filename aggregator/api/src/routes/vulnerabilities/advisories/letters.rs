@@ -19,8 +19,8 @@ const REMEDY_BYTES_MAX: usize = 2_000;
 const CVES_MAX: usize = 100;
 
 operations! {
-    POST "/api/v1/letters" => record: LABEL, Tenant, Page, Seconds, Never, Bearer;
-    DELETE "/api/v1/letters/{id}" => withdraw: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/letters" => record_letter: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    DELETE "/api/v1/letters/{id}" => withdraw_letter: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// Takes the omitted members from the letter that it corrects.
@@ -82,9 +82,9 @@ fn read_new_letter(request: NewLetter) -> Result<Letter, Problem> {
 /// For a flaw that has no published advisory. The letter gets an ID that starts with `LETTER-`, and then acts as any advisory.
 /// Recording the same letter again changes nothing. A remark says if it matches no device.
 /// Returns 409 before apply version 3.
-#[describe(tag = "advisories", operation_id = "record_letter",
+#[describe(tag = "advisories",
     request_body = NewLetter, responses((status = 201, body = Imported)))]
-async fn record(api: Api, asked: Asked, Body(mut new): Body<NewLetter>) -> Reply {
+async fn record_letter(api: Api, asked: Asked, Body(mut new): Body<NewLetter>) -> Reply {
     let replaces = new.replaces.take().map(|id| id.trim().to_uppercase());
     api.freshen(&asked, Consistency::Leader).await?;
     if let Some(id) = &replaces {
@@ -104,10 +104,10 @@ async fn record(api: Api, asked: Asked, Body(mut new): Body<NewLetter>) -> Reply
 /// Withdraw a manufacturer's letter
 ///
 /// Its exposures end. The letter stays among the advisories, and correcting it restores it.
-#[describe(tag = "advisories", operation_id = "withdraw_letter",
+#[describe(tag = "advisories",
     params(("id" = String, Path, description = "The letter's ID.")),
     responses((status = 204, description = "The letter was withdrawn.")))]
-async fn withdraw(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn withdraw_letter(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let stored = find(&api, &asked, &id.trim().to_uppercase())?;
     let withdrawn = letter::withdrawn(stored, api.view(&asked).at());

@@ -35,7 +35,7 @@ const FAULTS_MAX: usize = 100;
 const KEYS_PER_COMMAND: usize = 512;
 
 operations! {
-    POST "/api/v1/advisories/watch-list" => watch_list: RUN, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/advisories/watch-list" => update_watch_list: RUN, Tenant, Page, Seconds, Never, Bearer;
     POST "/api/v1/advisories/products" => add_products: RUN, Tenant, Page, Seconds, Never, Bearer;
 }
 
@@ -44,10 +44,10 @@ operations! {
 /// Adds the products of the inventory and of all SBOMs to the list that filters imports of CVE
 /// records. `wardmesh advisories update` applies it locally, and sends it to no provider.
 /// Returns 409 before apply version 4.
-#[describe(tag = "advisories", operation_id = "update_watch_list",
+#[describe(tag = "advisories",
     responses((status = 200, body = Object, description = "`products` (pairs of key and generation), \
         `exploited` (CVEs in KEV), `stored` (record IDs) and `overdue` (CVEs in KEV that were filtered out).")))]
-async fn watch_list(api: Api, asked: Asked) -> Reply {
+async fn update_watch_list(api: Api, asked: Asked) -> Reply {
     api.check_version(&asked, asked.principal.write_documents(Vec::new()))?;
     extend(&api, &asked).await?;
     Ok(Json(stored(&api, &asked).await?).into_response())
@@ -81,7 +81,7 @@ async fn stored(api: &Api, asked: &Asked) -> Result<WatchList, Problem> {
 ///
 /// Used by `wardmesh advisories update` and `advisories import`, for the CVE records that they leave out.
 /// A model can then be linked to those products. Returns 409 before apply version 4.
-#[describe(tag = "advisories", operation_id = "add_products",
+#[describe(tag = "advisories",
     request_body(content = Vec<Object>, description = "Each product's `name`, `is_system`, `words`, `releases` and `systems`."),
     responses((status = 204, description = "The list has the products.")))]
 async fn add_products(api: Api, asked: Asked, Upload(bytes): Upload) -> Reply {

@@ -11,7 +11,7 @@ use crate::query::format::{cvss, severity};
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/exposures/matrix" => matrix: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/exposures/matrix" => get_exposure_matrix: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 /// The devices of a tally, by site and status.
@@ -60,7 +60,7 @@ fn row(survey: &Survey, lead: &Lead, deadlines: Deadlines) -> Option<MatrixRow> 
         ("software" = Option<Vec<String>>, Query, description = "Only the advisories of a software, with or without its version."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<MatrixRow>)))]
-async fn matrix(api: Api, request: ListRequest) -> Reply {
+async fn get_exposure_matrix(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let selection = super::selection(&api, &asked, &parameters).await?;

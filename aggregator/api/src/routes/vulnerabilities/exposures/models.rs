@@ -16,8 +16,8 @@ use crate::routes::vulnerabilities::exposures::view::treatment_view;
 const NAME_BYTES_MAX: usize = 80;
 
 operations! {
-    GET "/api/v1/dispositions" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    POST "/api/v1/dispositions" => set: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/dispositions" => list_dispositions: SEE, Sites, Page, Seconds, List, Bearer;
+    POST "/api/v1/dispositions" => set_disposition: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn disposition_scope(
@@ -70,10 +70,10 @@ pub(in crate::routes) fn read_model(
 /// List the dispositions for models
 ///
 /// Sorted by advisory. Expired and outdated dispositions are left out.
-#[describe(tag = "advisories", operation_id = "list_dispositions",
+#[describe(tag = "advisories",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<ModelDisposition>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_dispositions(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let survey = api.survey(&asked).await?;
     let taken = paging.take(
@@ -96,10 +96,14 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Set the disposition of a model
 ///
 /// A device's own disposition takes precedence.
-#[describe(tag = "advisories", operation_id = "set_disposition",
+#[describe(tag = "advisories",
     request_body = ModelDispositionRequest,
     responses((status = 200, body = SetDisposition)))]
-async fn set(api: Api, asked: Asked, Body(request): Body<ModelDispositionRequest>) -> Reply {
+async fn set_disposition(
+    api: Api,
+    asked: Asked,
+    Body(request): Body<ModelDispositionRequest>,
+) -> Reply {
     let model = read_model(request.vendor.as_deref(), &request.model, request.firmware.as_deref());
     let model = model.map_err(|(name, cause)| Problem::field(&format!("/{name}"), cause))?;
     let site: Option<SiteId> = request

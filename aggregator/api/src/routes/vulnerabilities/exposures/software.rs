@@ -10,7 +10,7 @@ use super::coverage;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/devices/{id}/software" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/devices/{id}/software" => list_device_software: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 pub(super) fn claim_view(software: &Software) -> Vec<ClaimView> {
@@ -42,10 +42,10 @@ fn software_view(
 /// List a device's software
 ///
 /// Derived from its traffic, labels, CMMS entry and SBOMs. The components of SBOMs come last.
-#[describe(tag = "devices", operation_id = "list_device_software",
+#[describe(tag = "devices",
     params(("id" = String, Path, description = "Device ID, or the `asset_` ID of a CMMS entry."), PageParameters, ReadParameters),
     responses((status = 200, body = List<SoftwareView>)))]
-async fn list(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply {
+async fn list_device_software(api: Api, Path(name): Path<String>, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let catalogue = api.catalogue(&asked).await?;
     let found = api.resolve_any_device(&asked, &name).await?;

@@ -17,7 +17,7 @@ use crate::routes::vulnerabilities::exposures::view::{
 };
 
 operations! {
-    PATCH "/api/v1/exposures/{id}" => treat: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    PATCH "/api/v1/exposures/{id}" => treat_exposure: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Set the disposition of an exposure
@@ -27,7 +27,7 @@ operations! {
     request_body = TreatmentRequest,
     params(("id" = String, Path, description = "Exposure ID.")),
     responses((status = 200, body = ExposureView)))]
-async fn treat(
+async fn treat_exposure(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

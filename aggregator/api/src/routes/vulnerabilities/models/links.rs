@@ -12,10 +12,10 @@ use crate::routes::prelude::*;
 use crate::routes::vulnerabilities::exposures::read_model;
 
 operations! {
-    GET "/api/v1/models/products" => products: SEE, Sites, Page, Seconds, Never, Bearer;
-    GET "/api/v1/models/links" => list: SEE, Tenant, Page, Seconds, List, Bearer;
-    POST "/api/v1/models/links" => decide: LABEL, Tenant, Page, Seconds, Never, Bearer;
-    POST "/api/v1/models/links/import" => import: LABEL, Tenant, Page, Minutes, Never, Bearer;
+    GET "/api/v1/models/products" => list_model_products: SEE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/models/links" => list_model_links: SEE, Tenant, Page, Seconds, List, Bearer;
+    POST "/api/v1/models/links" => link_model: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    POST "/api/v1/models/links/import" => import_model_links: LABEL, Tenant, Page, Minutes, Never, Bearer;
 }
 
 /// Products in one request.
@@ -24,10 +24,10 @@ const PRODUCTS_MAX: usize = 200;
 /// List a model's products and candidates
 ///
 /// Candidates come from the imported advisories and CVE records, also from those that the record filter left out.
-#[describe(tag = "advisories", operation_id = "list_model_products",
+#[describe(tag = "advisories",
     params(ModelParameters, ("q" = Option<String>, Query, description = "Search for products with this name instead."), ReadParameters),
     responses((status = 200, body = ModelProducts)))]
-async fn products(api: Api, asked: Asked) -> Reply {
+async fn list_model_products(api: Api, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let named = named(&parameters)?;
     let search = label("q", parameters.one("q")?)?;
@@ -37,10 +37,10 @@ async fn products(api: Api, asked: Asked) -> Reply {
 }
 
 /// List the links from models to products
-#[describe(tag = "advisories", operation_id = "list_model_links",
+#[describe(tag = "advisories",
     params(PageParameters, ReadParameters),
     responses((status = 200, body = List<LinkView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_model_links(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
     let mut rows = Vec::new();
     for typed in view.documents::<ProductLink>() {
@@ -62,9 +62,9 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// Link a model to products, or reject candidates
 ///
 /// The decision holds for all present and future units of the model, at every site. Returns 409 before apply version 4.
-#[describe(tag = "advisories", operation_id = "link_model",
+#[describe(tag = "advisories",
     request_body = LinkRequest, responses((status = 204, description = "The decisions were stored.")))]
-async fn decide(api: Api, asked: Asked, Body(request): Body<LinkRequest>) -> Reply {
+async fn link_model(api: Api, asked: Asked, Body(request): Body<LinkRequest>) -> Reply {
     let model = read_model(request.vendor.as_deref(), &request.model, None);
     let model = model.map_err(|(name, cause)| Problem::field(&format!("/{name}"), cause))?;
     let lists = [
@@ -92,11 +92,11 @@ async fn decide(api: Api, asked: Asked, Body(request): Body<LinkRequest>) -> Rep
 ///
 /// Reads a table with the columns `vendor`, `model`, `relation` and `product`. Its links become the
 /// first candidates of their models. Returns 409 before apply version 4.
-#[describe(tag = "advisories", operation_id = "import_model_links",
+#[describe(tag = "advisories",
     request_body(content = String, content_type = "text/csv", description = "The table, with at most 50,000 rows."),
     params(("confirm" = Option<bool>, Query, description = "Apply the links and rejections without asking.")),
     responses((status = 200, body = ImportedLinks)))]
-async fn import(api: Api, asked: Asked, Table(bytes): Table) -> Reply {
+async fn import_model_links(api: Api, asked: Asked, Table(bytes): Table) -> Reply {
     let is_confirmed = asked.parameters().read("confirm")?.unwrap_or(false);
     let model = |vendor: &str, name: &str| {
         read_model(Some(vendor).filter(|vendor| !vendor.is_empty()), name, None)

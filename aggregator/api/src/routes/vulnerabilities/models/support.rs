@@ -9,15 +9,15 @@ use crate::routes::prelude::*;
 use crate::routes::vulnerabilities::exposures::read_model;
 
 operations! {
-    PUT "/api/v1/models/support" => set: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    PUT "/api/v1/models/support" => set_model_support: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// Set the end of a model's support
 ///
 /// After that day, its units have the risk factor `end_of_life`. Returns 409 before apply version 4.
-#[describe(tag = "devices", operation_id = "set_model_support",
+#[describe(tag = "devices",
     request_body = SupportRequest, responses((status = 204, description = "The date was stored or removed.")))]
-async fn set(api: Api, asked: Asked, Body(request): Body<SupportRequest>) -> Reply {
+async fn set_model_support(api: Api, asked: Asked, Body(request): Body<SupportRequest>) -> Reply {
     let model = read_model(request.vendor.as_deref(), &request.model, None);
     let model = model.map_err(|(name, cause)| Problem::field(&format!("/{name}"), cause))?;
     let (key, mut support) = (model.id(), ModelSupport::default());

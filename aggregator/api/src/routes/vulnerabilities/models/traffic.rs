@@ -17,7 +17,7 @@ const UNITS_MAX: usize = 20;
 const NEEDS_MAX: usize = 200;
 
 operations! {
-    GET "/api/v1/models/traffic" => compare: SEE, Sites, Scan, Seconds, Never, Bearer;
+    GET "/api/v1/models/traffic" => compare_model_traffic: SEE, Sites, Scan, Seconds, Never, Bearer;
 }
 
 /// Each site's deployed rules for the units, or else its simulated ones.
@@ -52,10 +52,10 @@ fn rules(view: &View<'_>, units: &[DeviceId]) -> Vec<(String, SiteId, bool, Rule
 /// Compare the traffic of a model's firmware versions
 ///
 /// A unit's traffic counts from the time that it first reported its present firmware.
-#[describe(tag = "devices", operation_id = "compare_model_traffic",
+#[describe(tag = "devices",
     params(ModelParameters, ("since" = Option<String>, Query, description = "Start time. Defaults to `-14d`."), ReadParameters),
     responses((status = 200, body = ModelTraffic)))]
-async fn compare(api: Api, asked: Asked) -> Reply {
+async fn compare_model_traffic(api: Api, asked: Asked) -> Reply {
     let parameters = asked.parameters();
     let named = super::named(&parameters)?;
     let fresh = api.freshen(&asked, Consistency::Leader).await?;

@@ -6,7 +6,7 @@ use wardmesh_model::vulnerabilities::risks::SiteChange;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/risks/site-changes" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/risks/site-changes" => list_site_changes: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 fn site_change(row: &SiteRates) -> Option<SiteChange> {
@@ -33,10 +33,10 @@ fn site_change(row: &SiteRates) -> Option<SiteChange> {
 /// List the change of each site's rates
 ///
 /// Omits a site until it was measured on two days.
-#[describe(tag = "risks", operation_id = "list_site_changes",
+#[describe(tag = "risks",
     params(FullPageParameters, ReadParameters),
     responses((status = 200, body = List<SiteChange>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_site_changes(api: Api, request: ListRequest) -> Reply {
     let view = api.view(&request.asked);
     let changes = view.rows::<SiteRates>().filter_map(site_change);
     request.answer(&view, changes, |one| one.site.as_str().as_bytes().to_vec(), |one| one.clone())

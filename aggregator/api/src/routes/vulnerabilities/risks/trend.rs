@@ -12,7 +12,7 @@ use crate::routes::prelude::*;
 const DAYS_DEFAULT: u64 = 30;
 
 operations! {
-    GET "/api/v1/risks/trend" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/risks/trend" => list_risk_trend: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 fn risk_day((at, tally): &(Timestamp, RiskTally), today: u64) -> RiskDay {
@@ -30,12 +30,12 @@ fn risk_day((at, tally): &(Timestamp, RiskTally), today: u64) -> RiskDay {
 /// List the daily risk trend
 ///
 /// Oldest first. Days without a measurement are omitted. For a choice of sites, a device counts at each of them.
-#[describe(tag = "risks", operation_id = "list_risk_trend",
+#[describe(tag = "risks",
     params(("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("days" = Option<u64>, Query, description = "Length of the period that ends today, from 1 to 400 (default 30)."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<RiskDay>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_risk_trend(api: Api, request: ListRequest) -> Reply {
     let parameters = request.asked.parameters();
     let period = parameters.read("days")?.unwrap_or(DAYS_DEFAULT);
     if !(1..=DAYS_MAX).contains(&period) {

@@ -9,15 +9,15 @@ use crate::http::choices::not_among;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/risks/weights" => get: SEE, Sites, Page, Seconds, Never, Bearer;
-    PATCH "/api/v1/risks/weights" => change: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/risks/weights" => get_risk_weights: SEE, Sites, Page, Seconds, Never, Bearer;
+    PATCH "/api/v1/risks/weights" => update_risk_weights: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// Get the weights of the risk score
-#[describe(tag = "risks", operation_id = "get_risk_weights",
+#[describe(tag = "risks",
     params(ReadParameters),
     responses((status = 200, body = BTreeMap<String, u8>)))]
-async fn get(api: Api, asked: Asked) -> Reply {
+async fn get_risk_weights(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let view = api.view(&asked);
     Ok(fresh.one(view.applied(), current(&view)))
@@ -26,10 +26,14 @@ async fn get(api: Api, asked: Asked) -> Reply {
 /// Change weights of the risk score
 ///
 /// Each member sets a weight from 0 to 100, or restores its default if null. Other weights stay.
-#[describe(tag = "risks", operation_id = "update_risk_weights",
+#[describe(tag = "risks",
     request_body = BTreeMap<String, Option<u8>>,
     responses((status = 200, body = BTreeMap<String, u8>)))]
-async fn change(api: Api, asked: Asked, Body(members): Body<BTreeMap<String, Value>>) -> Reply {
+async fn update_risk_weights(
+    api: Api,
+    asked: Asked,
+    Body(members): Body<BTreeMap<String, Value>>,
+) -> Reply {
     let change =
         members.iter().map(|(name, value)| weight(name, value)).collect::<Result<_, _>>()?;
     let (receipt, index) = api.decide(&asked, String::new(), Intent::ChangeWeights(change)).await?;

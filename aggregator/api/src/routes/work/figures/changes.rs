@@ -14,7 +14,7 @@ use crate::query::work::figures::{FIGURES, Figure, history};
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/figures/changes" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/figures/changes" => list_figure_changes: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 fn figure(asked: &Asked) -> Result<&'static Figure, Problem> {
@@ -43,12 +43,12 @@ fn not_recorded(day: Option<&history::Day>) -> String {
 ///
 /// It compares the seen devices with those at the end of the UTC day seven days ago, and lists the added ones first.
 /// If that day's devices were not recorded, the list is empty and `meta.not_recorded` says why.
-#[describe(tag = "risks", operation_id = "list_figure_changes",
+#[describe(tag = "risks",
     params(("figure" = Option<String>, Query, description = "The key of a figure that counts devices, such as `vulnerable`. The default is `devices`."),
         ("site" = Option<String>, Query, description = "Only the changes at this site."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<FigureChange>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_figure_changes(api: Api, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let figure = figure(&asked)?;
     let (site, scope) = super::scope(&api, &asked)?;

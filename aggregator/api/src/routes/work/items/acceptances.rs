@@ -6,19 +6,19 @@ use wardmesh_model::work::items::AcceptanceView;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/acceptances" => list: SEE, Sites, Page, Seconds, List, Bearer;
-    DELETE "/api/v1/acceptances/{id}" => end: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/acceptances" => list_acceptances: SEE, Sites, Page, Seconds, List, Bearer;
+    DELETE "/api/v1/acceptances/{id}" => end_acceptance: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// List accepted and mitigated risks
 ///
 /// Sorted by expiry, those without one last. An expired decision is listed for 30 more days.
-#[describe(tag = "work", operation_id = "list_acceptances",
+#[describe(tag = "work",
     params(("site" = Option<Vec<String>>, Query, description = "Filter by site."),
         ("within" = Option<String>, Query, description = "Only those that have expired or expire within this span, such as `90d`."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<AcceptanceView>)))]
-async fn list(api: Api, request: ListRequest) -> Reply {
+async fn list_acceptances(api: Api, request: ListRequest) -> Reply {
     let parameters = request.asked.parameters();
     let (sites, within) = (parameters.all_read::<SiteId>("site")?, parameters.span("within")?);
     let view = api.view(&request.asked);
@@ -61,10 +61,10 @@ async fn list(api: Api, request: ListRequest) -> Reply {
 /// End an accepted or mitigated risk
 ///
 /// Its exposures are open again, unless another disposition covers them.
-#[describe(tag = "work", operation_id = "end_acceptance",
+#[describe(tag = "work",
     params(("id" = String, Path, description = "Acceptance ID.")),
     responses((status = 204, description = "The decision was ended.")))]
-async fn end(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
+async fn end_acceptance(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let found =
         api.view(&asked).acceptances().into_iter().find(|one| one.id() == id).map(|one| one.end());

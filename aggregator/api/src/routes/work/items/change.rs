@@ -18,8 +18,8 @@ use crate::routes::prelude::*;
 const DAY: Duration = Duration::from_hours(24);
 
 operations! {
-    POST "/api/v1/work-items" => create: JUDGE, Sites, Page, Seconds, Never, Bearer;
-    PATCH "/api/v1/work-items/{id}" => update: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/work-items" => create_work: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    PATCH "/api/v1/work-items/{id}" => update_work: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 fn due(text: &str, now: Timestamp) -> Result<Timestamp, Problem> {
@@ -74,10 +74,10 @@ fn read_work_update(update: WorkUpdate, now: Timestamp) -> Result<Edit, Problem>
 /// Create a work item
 ///
 /// Its units are the equipment that needs the work, including what appears later. Returns 409 before apply version 3.
-#[describe(tag = "work", operation_id = "create_work",
+#[describe(tag = "work",
     request_body = NewWorkItem,
     responses((status = 201, body = WorkView)))]
-async fn create(api: Api, asked: Asked, Body(new): Body<NewWorkItem>) -> Reply {
+async fn create_work(api: Api, asked: Asked, Body(new): Body<NewWorkItem>) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let selected = selection::units(&api, &asked, &new.devices, new.filter.as_deref()).await?;
     let subjects = [
@@ -123,11 +123,11 @@ async fn create(api: Api, asked: Asked, Body(new): Body<NewWorkItem>) -> Reply {
 }
 
 /// Update or close a work item, or mark its units
-#[describe(tag = "work", operation_id = "update_work",
+#[describe(tag = "work",
     params(("id" = String, Path, description = "Number of the work item.")),
     request_body = WorkUpdate,
     responses((status = 200, body = WorkView)))]
-async fn update(
+async fn update_work(
     api: Api,
     Path(id): Path<String>,
     asked: Asked,

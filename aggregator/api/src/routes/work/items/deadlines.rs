@@ -8,8 +8,8 @@ use crate::query::work::items::Timeliness;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/work-items/deadlines" => get: SEE, Sites, Page, Seconds, Never, Bearer;
-    PATCH "/api/v1/work-items/deadlines" => change: LABEL, Tenant, Page, Seconds, Never, Bearer;
+    GET "/api/v1/work-items/deadlines" => get_deadlines: SEE, Sites, Page, Seconds, Never, Bearer;
+    PATCH "/api/v1/work-items/deadlines" => update_deadlines: LABEL, Tenant, Page, Seconds, Never, Bearer;
 }
 
 /// Ten years.
@@ -23,10 +23,10 @@ fn current(view: &View<'_>, sites: &[SiteId]) -> Result<DeadlinesView, Problem> 
 }
 
 /// Get the deadlines by urgency, and the share of work done in time
-#[describe(tag = "work", operation_id = "get_deadlines",
+#[describe(tag = "work",
     params(("site" = Option<Vec<String>>, Query, description = "Count only the units at this site."), ReadParameters),
     responses((status = 200, body = DeadlinesView)))]
-async fn get(api: Api, asked: Asked) -> Reply {
+async fn get_deadlines(api: Api, asked: Asked) -> Reply {
     let sites = asked.parameters().all_read("site")?;
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let view = api.view(&asked);
@@ -36,9 +36,9 @@ async fn get(api: Api, asked: Asked) -> Reply {
 /// Change the deadlines by urgency
 ///
 /// They apply to actions, exposures and new work. Existing work keeps its due date. Returns 409 before apply version 4.
-#[describe(tag = "work", operation_id = "update_deadlines",
+#[describe(tag = "work",
     request_body = DeadlinesChange, responses((status = 200, body = DeadlinesView)))]
-async fn change(api: Api, asked: Asked, Body(new): Body<DeadlinesChange>) -> Reply {
+async fn update_deadlines(api: Api, asked: Asked, Body(new): Body<DeadlinesChange>) -> Reply {
     api.freshen(&asked, Consistency::Leader).await?;
     let stored = api
         .view(&asked)

@@ -6,15 +6,15 @@ use wardmesh_model::work::tickets::Tickets;
 use crate::routes::prelude::*;
 
 operations! {
-    GET "/api/v1/tickets/{subject}" => one: SEE, Sites, Page, Seconds, Never, Bearer;
-    POST "/api/v1/tickets/{subject}" => request: JUDGE, Sites, Page, Seconds, Never, Bearer;
+    GET "/api/v1/tickets/{subject}" => get_tickets: SEE, Sites, Page, Seconds, Never, Bearer;
+    POST "/api/v1/tickets/{subject}" => create_ticket: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
 /// Get the tickets of a work item or a finding
-#[describe(tag = "work", operation_id = "get_tickets",
+#[describe(tag = "work",
     params(("subject" = String, Path, description = "Number of a work item, or ID of a finding."), ReadParameters),
     responses((status = 200, body = Tickets)))]
-async fn one(api: Api, Path(subject): Path<String>, asked: Asked) -> Reply {
+async fn get_tickets(api: Api, Path(subject): Path<String>, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let tickets = api.tickets(&asked, subject.parse()?)?;
     Ok(fresh.one(api.view(&asked).applied(), tickets))
@@ -23,11 +23,11 @@ async fn one(api: Api, Path(subject): Path<String>, asked: Asked) -> Reply {
 /// Create a ticket for a work item or a finding
 ///
 /// The leader makes it in the connector's next sync. Repeating the request makes no second ticket.
-#[describe(tag = "work", operation_id = "create_ticket",
+#[describe(tag = "work",
     params(("subject" = String, Path, description = "Number of a work item, or ID of a finding.")),
     request_body = NewTicket,
     responses((status = 202, body = Tickets)))]
-async fn request(
+async fn create_ticket(
     api: Api,
     Path(subject): Path<String>,
     asked: Asked,

@@ -16,13 +16,13 @@ use crate::routes::prelude::*;
 const WINDOW: usize = 2;
 
 operations! {
-    GET "/api/v1/work-items/{id}/units" => list: SEE, Sites, Page, Seconds, List, Bearer;
+    GET "/api/v1/work-items/{id}/units" => list_work_units: SEE, Sites, Page, Seconds, List, Bearer;
 }
 
 /// List the units of a work item
 ///
 /// Open units first, by site and name.
-#[describe(tag = "work", operation_id = "list_work_units",
+#[describe(tag = "work",
     params(("id" = String, Path, description = "Number of the work item."),
         ("state" = inline(Option<Vec<UnitStates>>), Query, description = "Filter by state."),
         ("site" = Option<Vec<String>>, Query, description = "Filter by site."),
@@ -30,7 +30,7 @@ operations! {
         ("tz" = Option<String>, Query, description = "IANA time zone of the idle times. Defaults to UTC."),
         PageParameters, ReadParameters),
     responses((status = 200, body = List<UnitView>)))]
-async fn list(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
+async fn list_work_units(api: Api, Path(id): Path<String>, request: ListRequest) -> Reply {
     let ListRequest { asked, paging, fresh } = request;
     let parameters = asked.parameters();
     let number = number(&id)?;
