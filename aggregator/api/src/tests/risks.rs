@@ -137,6 +137,9 @@ async fn each_factor_moves_the_score_as_documented() {
     hospital.hear(0, Event { kind: wardmesh_common::event::EventKind::Signal, ..scan });
     let finding = rows(&hospital.client, "findings?rule=host-scan").await.remove(0);
     hospital.scores(46, "open host-scan finding (high)").await;
+    hospital.scores(46, r#""display_detail":"open “Host scan” finding (high)""#).await;
+    let risk = rows(&hospital.client, "risks").await.remove(0);
+    assert!(risk.to_string().contains(r#""display_title":"Investigate “Host scan” findings""#));
     hospital
         .patch(
             &format!("findings/{}", finding["id"].as_str().unwrap()),
