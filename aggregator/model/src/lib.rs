@@ -1,4 +1,4 @@
-//! The API's JSON as Rust types, which the routes write and the console reads.
+//! The API's JSON as Rust types.
 //!
 //! Each resource has a module in its subject's folder, such as [`inventory::devices`]. A list is an [`envelope::List`].
 //! The doc comments are the descriptions of `openapi.json`.

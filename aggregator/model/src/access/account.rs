@@ -1,4 +1,4 @@
-//! Requests and answers: account.
+//! A person's own account: password, second factor and sign-ins.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Requests and answers: audit.
+//! Entries of the audit log.
 
 use serde::Serialize;
 use wardmesh_common::id::TenantId;

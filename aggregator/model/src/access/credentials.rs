@@ -1,4 +1,4 @@
-//! Requests and answers: credentials.
+//! The caller's identity, and credentials for programs.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{SiteId, TenantId};

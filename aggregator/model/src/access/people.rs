@@ -1,4 +1,4 @@
-//! Requests and answers: people.
+//! People, their invitations and their successors.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_domain::state::resources::credentials::Role;

@@ -1,4 +1,4 @@
-//! Requests and answers: sessions.
+//! Open sessions of the console.
 
 use serde::Serialize;
 use wardmesh_domain::state::resources::credentials::Role;

@@ -1,4 +1,4 @@
-//! Requests and answers: settings.
+//! How people sign in, and what should change about it.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: drills.
+//! Drills, their answers and their results.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;

@@ -1,4 +1,4 @@
-//! Requests and answers: events.
+//! The events that sensors report.
 
 use crate::members::Time;
 use std::collections::BTreeMap;

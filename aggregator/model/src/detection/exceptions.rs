@@ -1,4 +1,4 @@
-//! Requests and answers: exceptions.
+//! Exceptions to detection.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::DeviceId;

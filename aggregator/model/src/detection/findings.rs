@@ -1,4 +1,4 @@
-//! Requests and answers: findings.
+//! Findings, incidents and their triage.
 
 use std::collections::BTreeMap;
 

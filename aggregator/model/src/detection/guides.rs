@@ -1,4 +1,4 @@
-//! Requests and answers: guides.
+//! Response guides and cards for staff.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: history.
+//! Periods whose events cannot be read.
 
 use serde::Serialize;
 

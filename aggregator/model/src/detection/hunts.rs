@@ -1,4 +1,4 @@
-//! Requests and answers: hunts.
+//! Searches for indicators of compromise, and their hits.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

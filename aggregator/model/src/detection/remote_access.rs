@@ -1,4 +1,4 @@
-//! Requests and answers: remote access.
+//! Remote sessions, and the vendors that may open them.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;

@@ -1,4 +1,4 @@
-//! Requests and answers: settings.
+//! The learning period, authorised hosts and the coverage of detection.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;

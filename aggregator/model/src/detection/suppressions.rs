@@ -1,4 +1,4 @@
-//! Requests and answers: suppressions.
+//! Suppressions of findings.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{DeviceId, SiteId};

@@ -1,4 +1,4 @@
-//! Requests and answers: device row.
+//! A device as lists show it, with its risk and its place.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;

@@ -1,4 +1,4 @@
-//! Requests and answers: devices.
+//! One device in full.
 
 use std::collections::BTreeMap;
 

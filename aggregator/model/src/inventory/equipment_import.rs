@@ -1,4 +1,4 @@
-//! Requests and answers: equipment import.
+//! The result of importing an equipment list.
 
 use serde::Serialize;
 use wardmesh_common::id::DeviceId;

@@ -1,4 +1,4 @@
-//! Requests and answers: flows.
+//! Traffic totals between hosts and groups.
 
 use serde::Serialize;
 use wardmesh_common::id::{DeviceId, SiteId};

@@ -1,4 +1,4 @@
-//! Requests and answers: impact.
+//! The devices that an outage would affect.
 
 use serde::Serialize;
 use wardmesh_common::id::DeviceId;

@@ -1,4 +1,4 @@
-//! Requests and answers: look alikes.
+//! Answers about devices that look alike.
 
 use serde::{Deserialize, Serialize};
 

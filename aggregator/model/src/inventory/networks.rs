@@ -1,4 +1,4 @@
-//! Requests and answers: networks.
+//! Networks, switches and the uses of addresses.
 
 use std::collections::BTreeMap;
 

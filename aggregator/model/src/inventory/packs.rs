@@ -1,4 +1,4 @@
-//! Requests and answers: packs.
+//! Knowledge packs.
 
 use serde::Serialize;
 use wardmesh_common::id::DeviceId;

@@ -1,4 +1,4 @@
-//! Requests and answers: questions.
+//! The questions that would identify the most devices.
 
 use serde::Serialize;
 use serde_json::Value;

@@ -1,4 +1,4 @@
-//! Requests and answers: registry.
+//! The import of the IEEE's registry of MAC addresses.
 
 use serde::Serialize;
 

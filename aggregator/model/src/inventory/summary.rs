@@ -1,4 +1,4 @@
-//! Requests and answers: summary.
+//! A device as other answers name it.
 
 use serde::Serialize;
 use wardmesh_common::id::DeviceId;

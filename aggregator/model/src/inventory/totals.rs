@@ -1,4 +1,4 @@
-//! Requests and answers: totals.
+//! The totals of the inventory.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: units.
+//! Whether equipment is in service.
 
 use serde::{Deserialize, Serialize};
 

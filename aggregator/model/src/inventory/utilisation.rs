@@ -1,4 +1,4 @@
-//! Requests and answers: utilisation.
+//! How much devices are used.
 
 use serde::Serialize;
 use wardmesh_common::id::DeviceId;

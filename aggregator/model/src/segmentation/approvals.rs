@@ -1,4 +1,4 @@
-//! Requests and answers: approvals.
+//! Who approved a policy.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: consent.
+//! The risks that an approver must accept.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Requests and answers: groups.
+//! Device groups that firewalls fetch.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;

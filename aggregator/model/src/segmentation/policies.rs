@@ -1,4 +1,4 @@
-//! Requests and answers: policies.
+//! A policy and its rollout.
 
 use serde::Serialize;
 use wardmesh_common::id::{FindingId, SiteId};

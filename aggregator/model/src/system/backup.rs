@@ -1,4 +1,4 @@
-//! Requests and answers: backup.
+//! The report of a backup.
 
 use serde::Deserialize;
 

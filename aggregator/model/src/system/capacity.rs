@@ -1,4 +1,4 @@
-//! Requests and answers: capacity.
+//! How full the tables are.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: captures.
+//! Uploads of capture files.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: cluster.
+//! The cluster's state.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::NodeId;

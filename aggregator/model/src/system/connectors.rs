@@ -1,4 +1,4 @@
-//! Requests and answers: connectors.
+//! Connectors to other systems.
 
 use std::collections::BTreeMap;
 

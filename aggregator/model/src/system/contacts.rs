@@ -1,4 +1,4 @@
-//! Requests and answers: contacts.
+//! Whom to call at a site.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Requests and answers: data gaps.
+//! Periods for which a site has no data.
 
 use serde::Serialize;
 use wardmesh_common::id::SiteId;

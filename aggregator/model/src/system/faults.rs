@@ -1,4 +1,4 @@
-//! Requests and answers: faults.
+//! What is wrong with the installation.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: members.
+//! Changes to the cluster's members.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::NodeId;

@@ -1,4 +1,4 @@
-//! Requests and answers: sensors.
+//! Sensors, their enrolment and their health.
 
 use std::collections::BTreeMap;
 

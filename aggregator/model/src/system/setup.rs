@@ -1,4 +1,4 @@
-//! Requests and answers: setup.
+//! The setup checklist and the machine's settings.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Requests and answers: sinks.
+//! The destinations of notifications.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;

@@ -1,4 +1,4 @@
-//! Requests and answers: sites.
+//! Sites.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;

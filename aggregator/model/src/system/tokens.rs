@@ -1,4 +1,4 @@
-//! Requests and answers: tokens.
+//! Enrolment tokens.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{SensorId, SiteId};

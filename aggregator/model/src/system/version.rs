@@ -1,4 +1,4 @@
-//! Requests and answers: version.
+//! The node's version.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: advisories.
+//! Advisories and makers' letters.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_domain::state::vulnerabilities::publications::ProductStatus;

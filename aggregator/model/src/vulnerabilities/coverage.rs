@@ -1,4 +1,4 @@
-//! Requests and answers: coverage.
+//! How many devices were checked for vulnerabilities.
 
 use std::collections::BTreeMap;
 

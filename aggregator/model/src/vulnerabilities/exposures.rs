@@ -1,4 +1,4 @@
-//! Requests and answers: exposures.
+//! Exposures, and decisions about them.
 
 use wardmesh_common::id::SiteId;
 use wardmesh_vulnerabilities::exposures::{Gap, Kind, Standing, Urgency};

@@ -1,4 +1,4 @@
-//! Requests and answers: feeds.
+//! The state of the advisory feeds.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_domain::state::vulnerabilities::feeds::Feed;

@@ -1,4 +1,4 @@
-//! Requests and answers: models.
+//! Device models, their firmware and their links to products.
 
 use std::collections::{BTreeMap, BTreeSet};
 

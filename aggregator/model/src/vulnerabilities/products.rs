@@ -1,4 +1,4 @@
-//! Requests and answers: products.
+//! The products that a model is, or may be.
 
 use std::collections::BTreeSet;
 

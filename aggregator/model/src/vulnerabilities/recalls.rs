@@ -1,4 +1,4 @@
-//! Requests and answers: recalls.
+//! Recalls.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: risks.
+//! Ranked devices and actions, and the trend of risk.
 
 use std::collections::BTreeMap;
 

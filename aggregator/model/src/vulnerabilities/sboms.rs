@@ -1,4 +1,4 @@
-//! Requests and answers: sboms.
+//! Software bills of materials.
 
 use serde::Serialize;
 use wardmesh_domain::state::vulnerabilities::publications::ProductStatus;

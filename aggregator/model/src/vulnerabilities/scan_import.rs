@@ -1,4 +1,4 @@
-//! Requests and answers: scan import.
+//! The result of importing a scanner's report.
 
 use serde::Serialize;
 use wardmesh_inventory::scanner_exports::Scanner;

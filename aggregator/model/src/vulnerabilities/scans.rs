@@ -1,4 +1,4 @@
-//! Requests and answers: scans.
+//! The stored results of each scanner.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: activity.
+//! Recent activity.
 
 use serde::Serialize;
 use wardmesh_common::id::SiteId;

@@ -1,4 +1,4 @@
-//! Requests and answers: changes.
+//! Changes that can be undone.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: figures.
+//! The headline figures and their history.
 
 use std::collections::BTreeMap;
 

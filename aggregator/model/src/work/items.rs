@@ -1,4 +1,4 @@
-//! Requests and answers: items.
+//! Work items, accepted risks and deadlines.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: tickets.
+//! Tickets in other systems.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: views.
+//! Saved views.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_domain::state::detection::sinks::SinkType;

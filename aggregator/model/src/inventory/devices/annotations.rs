@@ -1,4 +1,4 @@
-//! Requests and answers: devices / annotations.
+//! What people have added to a device.
 
 use std::collections::BTreeMap;
 

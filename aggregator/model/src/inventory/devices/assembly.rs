@@ -1,4 +1,4 @@
-//! Requests and answers: devices / assembly.
+//! Merges and splits of devices.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Requests and answers: devices / change.
+//! Changes to the labels of one device or many.
 
 use serde::Deserialize;
 

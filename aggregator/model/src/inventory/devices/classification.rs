@@ -1,4 +1,4 @@
-//! Requests and answers: devices / classification.
+//! The facts behind a device's classification.
 
 use serde::Serialize;
 

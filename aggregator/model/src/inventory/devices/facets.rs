@@ -1,4 +1,4 @@
-//! Requests and answers: devices / facets.
+//! The values that filter the device list.
 
 use std::collections::BTreeMap;
 

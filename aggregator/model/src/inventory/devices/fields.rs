@@ -1,4 +1,4 @@
-//! Requests and answers: devices / fields.
+//! Custom fields.
 
 use serde::{Deserialize, Serialize};
 

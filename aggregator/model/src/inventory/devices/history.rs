@@ -1,4 +1,4 @@
-//! Requests and answers: devices / history.
+//! A device's changes over time.
 
 use serde::Serialize;
 

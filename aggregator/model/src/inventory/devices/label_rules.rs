@@ -1,4 +1,4 @@
-//! Requests and answers: devices / label rules.
+//! Rules that label the devices which match a filter.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: devices / list.
+//! Counts of devices.
 
 use std::collections::BTreeMap;
 

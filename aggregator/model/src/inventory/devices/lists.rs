@@ -1,4 +1,4 @@
-//! Requests and answers: devices / lists.
+//! Imported equipment lists.
 
 use serde::Serialize;
 use wardmesh_common::id::SiteId;

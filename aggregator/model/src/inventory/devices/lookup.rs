@@ -1,4 +1,4 @@
-//! Requests and answers: devices / lookup.
+//! The device classes.
 
 use std::collections::BTreeSet;
 

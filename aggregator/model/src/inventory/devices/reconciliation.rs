@@ -1,4 +1,4 @@
-//! Requests and answers: devices / reconciliation.
+//! Differences between the equipment lists and the network.
 
 use serde::Serialize;
 use wardmesh_common::id::SiteId;

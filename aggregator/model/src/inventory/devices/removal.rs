@@ -1,4 +1,4 @@
-//! Requests and answers: devices / removal.
+//! Removal of devices.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Requests and answers: policies / answers.
+//! Answers to a policy's review.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: policies / blocked.
+//! The calls that a policy blocks, and the use of its rules.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;

@@ -1,4 +1,4 @@
-//! Requests and answers: policies / consequences.
+//! What containing a finding would interrupt.
 
 use crate::ToSchema;
 

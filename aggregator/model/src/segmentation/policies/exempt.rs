@@ -1,4 +1,4 @@
-//! Requests and answers: policies / exempt.
+//! The hosts that must never be blocked.
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;

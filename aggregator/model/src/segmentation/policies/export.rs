@@ -1,4 +1,4 @@
-//! Requests and answers: policies / export.
+//! Probes that check an exported policy.
 
 use serde::Serialize;
 

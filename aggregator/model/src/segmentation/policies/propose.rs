@@ -1,4 +1,4 @@
-//! Requests and answers: policies / propose.
+//! Requests to learn a policy or propose a virtual patch.
 
 use serde::Deserialize;
 use wardmesh_domain::state::resources::segmentation::{Ports, Prefix};

@@ -1,4 +1,4 @@
-//! Requests and answers: policies / reach.
+//! What each group of hosts can reach.
 
 use serde::Serialize;
 use wardmesh_domain::state::resources::segmentation::{Direction, Family};

@@ -1,4 +1,4 @@
-//! Requests and answers: policies / respond.
+//! Blocks and allowances that answer a finding.
 
 use std::net::IpAddr;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: policies / review.
+//! What to decide before approving a policy.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: policies / revisions.
+//! Differences between revisions, and rollbacks.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Requests and answers: policies / rollout.
+//! Approval, confirmation and withdrawal of a policy.
 
 use std::collections::BTreeMap;
 

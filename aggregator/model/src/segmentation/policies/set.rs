@@ -1,4 +1,4 @@
-//! Requests and answers: policies / set.
+//! A policy that a person writes.
 
 use serde::Deserialize;
 use serde_json::Value;

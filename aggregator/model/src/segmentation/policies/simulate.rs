@@ -1,4 +1,4 @@
-//! Requests and answers: policies / simulate.
+//! A policy's effect on past traffic.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Requests and answers: policies / verdict.
+//! Whether one host can reach another.
 
 use serde::Serialize;
 
