@@ -5,7 +5,7 @@
 //!                    └─► select ─► group ─► order ─► one page
 //! ```
 //!
-//! A kind of row declares its [`fields!`](wardmesh_analysis::fields), and implements [`Table`] or [`Row`]. Filter and column read the same cell.
+//! A kind of row declares its [`fields!`](crate::fields), and implements [`Table`] or [`Row`]. Filter and column read the same cell.
 
 mod cell;
 mod condition;
