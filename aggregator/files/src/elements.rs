@@ -127,7 +127,7 @@ impl<'a> Elements<'a> {
     }
 
     /// The next element, with only its attributes. `None` at the end of a well-formed file.
-    pub fn next(&mut self) -> Result<Option<Element>, String> {
+    pub fn next_element(&mut self) -> Result<Option<Element>, String> {
         loop {
             self.reader.get_mut().set_limit(FILE_BYTES_MAX as u64);
             match self.step(None)? {
@@ -138,7 +138,7 @@ impl<'a> Elements<'a> {
         }
     }
 
-    /// Adds the content of the element that [`Self::next`] has just returned.
+    /// Adds the content of the element that [`Self::next_element`] has just returned.
     pub fn whole(&mut self, mut element: Element) -> Result<Element, String> {
         let mut ancestors = Vec::new();
         let mut nodes = 0;

@@ -93,5 +93,5 @@ fn ambiguous(view: &View<'_>, text: &str, ids: &[DeviceId]) -> Error {
 pub fn named_device(DeviceSummary { id, name, ip, mac, class }: DeviceSummary) -> NamedDevice {
     let ip = ip.map(|ip| ip.to_string());
     let mac = mac.map(|mac| mac.to_string());
-    NamedDevice { id: id, name, ip, mac, class }
+    NamedDevice { id, name, ip, mac, class }
 }

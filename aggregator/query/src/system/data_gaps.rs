@@ -12,7 +12,7 @@ const SITES_MAX: usize = 5;
 pub(crate) fn period_without_data(
     DataGap { site, from, until, cause }: DataGap,
 ) -> PeriodWithoutData {
-    PeriodWithoutData { site: site.clone(), from: time_of(from), until: time(until), cause: cause }
+    PeriodWithoutData { site: site.clone(), from: time_of(from), until: time(until), cause }
 }
 
 /// The interruptions among some periods, with each site's latest one. `None` if there are none.

@@ -19,7 +19,7 @@ pub(super) fn read(
 ) -> Result<Report, String> {
     let mut xml = Elements::new(stream);
     let mut report = Report::new(scanner, undated);
-    xml.next()?;
+    xml.next_element()?;
     match scanner {
         Scanner::Nessus => nessus(&mut xml, &mut report)?,
         Scanner::Qualys if xml.path() == "/SCAN" => qualys_scan(&mut xml, &mut report)?,
@@ -49,7 +49,7 @@ fn take(report: &mut Report, entry: &Entry<'_>) -> Result<(), String> {
 /// A host's properties precede its results.
 fn nessus(xml: &mut Elements<'_>, report: &mut Report) -> Result<(), String> {
     let mut host = NessusHost::default();
-    while let Some(start) = xml.next()? {
+    while let Some(start) = xml.next_element()? {
         match below_root(xml) {
             "Policy/Preferences/ServerPreferences/preference" if report.checks_run.is_none() => {
                 let preference = xml.whole(start)?;
@@ -193,7 +193,7 @@ fn qualys_assets(xml: &mut Elements<'_>, report: &mut Report) -> Result<(), Stri
     let mut waiting = String::new();
     let mut checks = HashMap::new();
     let mut glossary_bytes = 0;
-    while let Some(start) = xml.next()? {
+    while let Some(start) = xml.next_element()? {
         match below_root(xml) {
             "HOST_LIST/HOST" => {
                 let host = xml.whole(start)?;
@@ -240,7 +240,7 @@ fn check_held(bytes: usize) -> Result<(), String> {
 fn qualys_scan(xml: &mut Elements<'_>, report: &mut Report) -> Result<(), String> {
     let mut date = Element::default();
     let mut host = Element::default();
-    while let Some(start) = xml.next()? {
+    while let Some(start) = xml.next_element()? {
         let kind = match below_root(xml) {
             "HEADER/KEY" if start.attribute("value") == "DATE" => {
                 date = xml.whole(start)?;
@@ -274,7 +274,7 @@ fn greenbone(xml: &mut Elements<'_>, report: &mut Report) -> Result<(), String> 
     const LISTS: [&str; 3] = ["results", "report/results", "report/report/results"];
     let is_bare_list = xml.path() == "/get_results_response";
     let mut has_list = is_bare_list;
-    while let Some(start) = xml.next()? {
+    while let Some(start) = xml.next_element()? {
         let path = below_root(xml);
         has_list |= LISTS.contains(&path);
         if path.strip_suffix("/result").is_some_and(|list| LISTS.contains(&list))

@@ -17,7 +17,7 @@ fn console_session(session: &Session) -> ConsoleSession {
         id: session.id(),
         name: name.clone(),
         method: session.method(),
-        roles: login.roles.iter().copied().collect(),
+        roles: login.roles.to_vec(),
         sites: login.sites.as_ref().map(|all| all.iter().map(ToString::to_string).collect()),
         at: time(*at),
         until: time(login.until),

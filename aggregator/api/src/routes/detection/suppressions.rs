@@ -35,7 +35,7 @@ fn suppression_view(state: &Pinned<'_>, one: &Suppression) -> SuppressionView {
         id: one.number,
         rule,
         site,
-        device: device,
+        device,
         subject,
         hosts: hosts.iter().map(ToString::to_string).collect(),
         target,

@@ -49,7 +49,7 @@ fn sink_view(view: &View<'_>, sink: &Sink) -> SinkView {
         name: settings.name,
         kind: settings.kind,
         format: settings.format,
-        topics: settings.filter.topics.iter().copied().collect(),
+        topics: settings.filter.topics.to_vec(),
         min_severity: settings.filter.min_severity,
         sites: settings.filter.sites.iter().flatten().cloned().collect(),
         secret_file: settings.secret_file,

@@ -85,7 +85,7 @@ async fn get_sbom(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let statement = |Statement {
                          vulnerability, status, target, versions, justification, ..
                      }| {
-        VexStatement { vulnerability, status: status, target, versions, justification }
+        VexStatement { vulnerability, status, target, versions, justification }
     };
     let components =
         sbom.components.iter().cloned().zip(gaps(&survey, &id, current)).map(component).collect();

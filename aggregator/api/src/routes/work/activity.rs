@@ -69,7 +69,7 @@ async fn list_activity(api: Api, request: ListRequest) -> Reply {
                     subject: subject.as_ref().map(|(_, id)| id.clone()),
                     detail: given(detail),
                     note: given(note),
-                    sites: sites.iter().cloned().collect(),
+                    sites: sites.to_vec(),
                     change: view
                         .provenance(entry)
                         .map(|one| one.change)

@@ -60,7 +60,7 @@ fn work_view(view: &View<'_>, item: Cow<'_, WorkItem>) -> WorkView {
             task.origin.as_str()
         },
         subject: task.subject.clone(),
-        sites: task.sites.iter().cloned().collect(),
+        sites: task.sites.to_vec(),
         open_sites: item
             .units
             .iter()

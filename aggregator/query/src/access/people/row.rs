@@ -44,7 +44,7 @@ pub fn person_view(
         id: id.to_owned(),
         name: person.name,
         address: given(&person.address),
-        roles: person.roles.iter().copied().collect(),
+        roles: person.roles.to_vec(),
         sites: person.sites.map(|sites| sites.iter().map(ToString::to_string).collect()),
         teams: person.teams,
         method: if is_local { "password" } else { "oidc" },

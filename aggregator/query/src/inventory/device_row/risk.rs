@@ -8,7 +8,7 @@ use wardmesh_vulnerabilities::risk::{Reason, Risk, level};
 
 pub fn risk_view(risk: &Risk<'_>) -> RiskView {
     let view = |Reason { factor, points, detail, display_detail }| RiskReason {
-        factor: factor,
+        factor,
         points,
         detail,
         display_detail,

@@ -11,6 +11,6 @@ pub fn address_sharing(view: &View<'_>, device: &Device) -> AddressSharing {
     AddressSharing {
         kind: shared.as_ref().map_or(Use::Single, |shared| shared.kind),
         use_suspected: shared.is_some_and(|shared| shared.standing == Standing::Suspected),
-        via: view.via(device).iter().copied().collect(),
+        via: view.via(device).to_vec(),
     }
 }

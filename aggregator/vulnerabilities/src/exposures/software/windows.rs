@@ -33,7 +33,7 @@ fn month_of(time: Timestamp) -> Month {
 }
 
 /// The comparisons of an installed Windows with a record.
-pub(crate) trait Compared {
+pub(crate) trait Compared: Copy {
     /// Whether a span ends at a later revision of this build.
     fn lacks_fix(self, span: &Span) -> bool;
 

@@ -30,7 +30,7 @@ pub(super) fn drill_summary(drill: &Drill, exercise: &'static Exercise) -> Drill
         exercise: &exercise.name,
         title: marked(&exercise.title),
         participant: drill.participant.clone(),
-        sites: drill.start.sites.iter().cloned().collect(),
+        sites: drill.start.sites.to_vec(),
         started_at: time(drill.started_at),
         steps: exercise.steps.len(),
         answered: decisions.len(),

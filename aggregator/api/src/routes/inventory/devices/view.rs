@@ -66,7 +66,7 @@ fn device_view(
         external: device.is_external(),
         first_seen: seen.then(|| time(device.first_seen)),
         first_site: seen.then(|| device.first_site.clone()),
-        first_sensor: seen.then(|| device.first_sensor),
+        first_sensor: seen.then_some(device.first_sensor),
         last_seen: seen.then(|| time(device.last_seen)),
         known_at: seen.then(|| time(device.known_at)),
         time_suspect: device.time_suspect,
@@ -114,7 +114,7 @@ pub(super) fn device_detail(
         site: presence.site.clone(),
         first_seen: time(presence.first_seen),
         last_seen: time(presence.last_seen),
-        sensors: presence.sensors.iter().copied().collect(),
+        sensors: presence.sensors.to_vec(),
         events: presence.events,
         merged: presence.merged.into(),
         visits: presence
@@ -149,7 +149,7 @@ pub(super) fn device_detail(
         addresses: addresses.collect(),
         presence: presence.filter(|_| equipment.unseen().is_none()).collect(),
         services: services.collect(),
-        parts: state.parts_of(device).iter().copied().collect(),
+        parts: state.parts_of(device).to_vec(),
         network: network.map(|network| network.prefix.to_string()),
         network_name: network.map(|network| network.name.clone()).filter(|name| !name.is_empty()),
         zone: network.map(|network| network.zone.clone()).filter(|zone| !zone.is_empty()),
@@ -177,7 +177,7 @@ fn evidence_view(device: &Device, known: &Evidence) -> EvidenceView {
         first_seen: time(known.first_seen),
         last_seen: time(known.last_seen),
         sightings: known.sightings,
-        sensor: (!known.source.is_given()).then(|| known.sensor),
+        sensor: (!known.source.is_given()).then_some(known.sensor),
         site: device.site_of(known.sensor).clone(),
     }
 }

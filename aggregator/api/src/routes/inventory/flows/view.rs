@@ -57,7 +57,7 @@ pub(super) fn flow_view(
     let (local, remote) = if is_inbound { (&server, &client) } else { (&client, &server) };
     FlowView {
         from: time(group.from),
-        device: device.id.clone(),
+        device: device.id,
         site: group.site.clone(),
         peer: Some(peer.ip.clone()),
         peer_name: (peer.name != peer.ip).then(|| peer.name.clone()),

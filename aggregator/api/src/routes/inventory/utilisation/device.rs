@@ -110,7 +110,7 @@ async fn get_utilisation(api: Api, Path(id): Path<String>, asked: Asked) -> Repl
             last_seen: time(last_seen),
             state,
             reason,
-            signal: signal,
+            signal,
             since: time(calendar.start(0)),
             totals,
             week: DAYS.into_iter().zip(week.chunks(24)).map(weekday).collect(),

@@ -117,7 +117,7 @@ pub(super) fn exposure_view(
             false => reason,
         },
         priority: priority_view(assessed.priority(exposure)),
-        urgency: urgency,
+        urgency,
         act_within_days: urgency.map(|urgency| urgency.days(deadlines)),
         installed: InstalledView {
             name: installed.name,

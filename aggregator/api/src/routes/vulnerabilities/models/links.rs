@@ -48,7 +48,7 @@ async fn list_model_links(api: Api, request: ListRequest) -> Reply {
         rows.extend(Relation::all(&link).map(|(relation, product)| LinkView {
             vendor: link.vendor.clone(),
             model: link.model.clone(),
-            relation: relation,
+            relation,
             product: product.clone(),
         }));
     }

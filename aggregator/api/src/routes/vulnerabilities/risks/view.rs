@@ -26,7 +26,7 @@ pub(super) fn ranked_device<'a>(
     let steps = risk.steps();
     let remedies = || steps.iter().map(|step| &step.remedy);
     RankedDevice {
-        id: seen.then(|| id),
+        id: seen.then_some(id),
         equipment: risk.assessed.equipment.reference(),
         name,
         seen,

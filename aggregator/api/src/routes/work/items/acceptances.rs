@@ -45,9 +45,9 @@ async fn list_acceptances(api: Api, request: ListRequest) -> Reply {
                     "mitigated"
                 },
                 scope: one.scope,
-                device: (one.scope == "device").then(|| treat.device),
+                device: (one.scope == "device").then_some(treat.device),
                 name: one.name.clone(),
-                sites: one.sites.iter().cloned().collect(),
+                sites: one.sites.to_vec(),
                 reason: one.treatment.reason.clone(),
                 by: one.treatment.by.clone(),
                 at: time(one.treatment.at),
