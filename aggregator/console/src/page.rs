@@ -162,9 +162,9 @@ impl Page {
         })
     }
 
-    /// [`Self::prose`] for an array of sentences.
+    /// [`Self::prose`] for a policy's warnings.
     pub(crate) fn all_prose(&self, texts: &Value) -> Value {
-        texts.items().iter().map(|text| crate::ui::sentence(&self.prose(text.text()))).collect()
+        texts.items().iter().map(|text| ui::policy_warning(&self.prose(text.text()))).collect()
     }
 
     /// The display names of an array of site ids.

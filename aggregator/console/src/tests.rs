@@ -72,3 +72,16 @@ async fn a_view_waits_for_the_leader_once() {
     assert!(api.calls("GET /sites?consistency=local").is_empty());
     assert_eq!(api.calls("GET /lists/devices?consistency=local").len(), 1);
 }
+
+#[test]
+fn a_policys_stored_warning_shows_its_rule_by_name() {
+    for (stored, shown) in [
+        (
+            "Not learned at north (open identity-concurrent finding): tcp 22 from 10.0.0.1.",
+            "Not learned at north (open “Duplicate identity” finding): tcp 22 from 10.0.0.1.",
+        ),
+        ("Not learned at north (scan): tcp 22.", "Not learned at north (scan): tcp 22."),
+    ] {
+        assert_eq!(crate::ui::policy_warning(stored), shown);
+    }
+}

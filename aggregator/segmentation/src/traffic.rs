@@ -125,6 +125,7 @@ pub(super) enum Distrust {
 impl fmt::Display for Distrust {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
+            // Policies store this text, and the console's `policy_warning` reads it.
             Self::Finding(rule) => return write!(f, "open {rule} finding"),
             Self::Computer => "a computer or phone in the covered networks",
             Self::Scan => "scan",

@@ -107,6 +107,15 @@ pub(crate) fn remedy_title(remedy: &Value) -> String {
     with_dates(remedy["display_title"].text())
 }
 
+/// A policy stores its warnings as text, in which a rule has its identifier.
+pub(crate) fn policy_warning(text: &str) -> String {
+    let named = text.split_once("(open ").and_then(|(before, rest)| {
+        let (rule, after) = rest.split_once(" finding)")?;
+        Some(format!("{before}(open “{}” finding){after}", rule_name(rule)))
+    });
+    sentence(named.as_deref().unwrap_or(text))
+}
+
 fn with_dates(text: &str) -> String {
     sentence(&wardmesh_common::wording::prose(text, |_| None))
 }
