@@ -89,6 +89,12 @@ macro_rules! name {
             }
         }
 
+        impl AsRef<str> for $type {
+            fn as_ref(&self) -> &str {
+                &self.0
+            }
+        }
+
         impl FromStr for $type {
             type Err = NotAnId;
 
@@ -238,8 +244,8 @@ minted!(
     "a finding id such as fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX"
 );
 
-crate::serialize_as_str!(SiteId, TenantId);
-crate::serialize_as_display!(DeviceId, FindingId, SensorId);
+crate::text_in_json!(SiteId, TenantId, DeviceId, FindingId, SensorId);
+
 #[cfg(test)]
 mod tests {
     use super::*;

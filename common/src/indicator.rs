@@ -29,6 +29,16 @@ pub enum Indicator {
 #[error("'{0}' is no IP address, domain name, JA4 fingerprint or SHA-256 of a certificate")]
 pub struct NotAnIndicator(String);
 
+crate::closed_set! {
+    pub enum IndicatorKind {
+        Address = "address",
+        Network = "network",
+        Domain = "domain",
+        Client = "client",
+        Certificate = "certificate",
+    }
+}
+
 impl FromStr for Indicator {
     type Err = NotAnIndicator;
 
@@ -76,12 +86,12 @@ impl fmt::Display for Indicator {
 impl Indicator {
     /// `address`, `domain`, `client` or `certificate`.
     #[must_use]
-    pub const fn kind(&self) -> &'static str {
+    pub const fn kind(&self) -> IndicatorKind {
         match self {
-            Self::Address(_) => "address",
-            Self::Domain(_) => "domain",
-            Self::Client(_) => "client",
-            Self::Certificate(_) => "certificate",
+            Self::Address(_) => IndicatorKind::Address,
+            Self::Domain(_) => IndicatorKind::Domain,
+            Self::Client(_) => IndicatorKind::Client,
+            Self::Certificate(_) => IndicatorKind::Certificate,
         }
     }
 
@@ -155,7 +165,10 @@ mod tests {
         for (text, kind, (key, value), expected) in cases {
             let indicator: Indicator = text.parse().unwrap();
             assert_eq!(
-                (indicator.kind(), Indicator::all_of(&event(key, value)).contains(&indicator)),
+                (
+                    indicator.kind().as_str(),
+                    Indicator::all_of(&event(key, value)).contains(&indicator)
+                ),
                 (kind, expected),
                 "{text}"
             );

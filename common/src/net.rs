@@ -164,6 +164,8 @@ impl fmt::Display for MacAddress {
     }
 }
 
+crate::text_in_json!(MacAddress);
+
 /// A text that is no MAC address.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("'{0}' is not a MAC address such as 00:09:fb:12:34:56")]
@@ -199,7 +201,22 @@ pub enum Transport {
     Other(u8),
 }
 
-crate::serialize_as_display!(Transport);
+crate::text_in_json!(Transport);
+
+/// Reads what `Display` writes.
+impl FromStr for Transport {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let numbered = text.strip_prefix("ip-").and_then(|number| number.parse().ok());
+        let named = [Self::Link, Self::Tcp, Self::Udp, Self::Icmp];
+        let named = || named.into_iter().find(|one| one.to_string() == text);
+        numbered
+            .map(Self::Other)
+            .or_else(named)
+            .ok_or_else(|| format!("'{text:.80}' is no transport"))
+    }
+}
 
 impl fmt::Display for Transport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

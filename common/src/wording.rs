@@ -86,6 +86,12 @@ pub fn minute(text: &str) -> Option<String> {
     Some(format!("{}, {clock} UTC", date(text)?))
 }
 
+/// Formats a time as `1 Mar 2026, 10:14 UTC`.
+#[must_use]
+pub fn minute_of(time: crate::time::Timestamp) -> String {
+    minute(time.rfc3339_millis().as_str()).unwrap_or_default()
+}
+
 /// Rewrites an API sentence for display: formats its dates and times, and replaces site IDs with
 /// names.
 ///

@@ -4,7 +4,7 @@
 
 use std::sync::LazyLock;
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 const SCRIPTS: [&str; 3] = [
     include_str!("../../drills/ransomware.toml"),
@@ -58,14 +58,14 @@ pub struct Choice {
     pub why: String,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Rating {
-    Best,
-    /// Loses time or evidence.
-    Weak,
-    /// Could harm a patient or help the attacker.
-    Unsafe,
+wardmesh_common::closed_set! {
+    pub enum Rating {
+        Best = "best",
+        /// Loses time or evidence.
+        Weak = "weak",
+        /// Could harm a patient or help the attacker.
+        Unsafe = "unsafe",
+    }
 }
 
 impl Step {

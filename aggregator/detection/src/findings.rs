@@ -42,7 +42,7 @@ const WALKED_MAX: u32 = 256;
 /// A host that a finding names.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Host {
-    pub device: Option<String>,
+    pub device: Option<DeviceId>,
     pub name: Option<String>,
     pub ip: Option<String>,
     pub mac: Option<String>,
@@ -61,7 +61,7 @@ impl Host {
             .into_iter()
             .find_map(|field| device.value(field));
         Self {
-            device: Some(device.id.to_string()),
+            device: Some(device.id),
             name: name.map(str::to_owned),
             ip: primary_ip(device).map(|ip| ip.to_string()),
             mac: device.macs().next().map(|mac| mac.to_string()),
@@ -98,12 +98,13 @@ impl Host {
     }
 
     /// Its name, or else its address.
-    pub(crate) fn short_name(&self) -> &str {
-        [&self.name, &self.ip, &self.mac, &self.device]
-            .into_iter()
-            .flatten()
-            .next()
-            .map_or("", String::as_str)
+    pub(crate) fn short_name(&self) -> String {
+        let known = [&self.name, &self.ip, &self.mac].into_iter().flatten().next();
+        known.cloned().unwrap_or_else(|| self.id())
+    }
+
+    fn id(&self) -> String {
+        self.device.map_or_default(|id| id.to_string())
     }
 
     /// `ws-17 (10.1.0.9, 00:14:22:00:00:09)`.
@@ -111,7 +112,7 @@ impl Host {
         let known: Vec<_> =
             [&self.name, &self.ip, &self.mac].into_iter().flatten().map(String::as_str).collect();
         match known.as_slice() {
-            [] => self.device.clone().unwrap_or_default(),
+            [] => self.id(),
             [only] => (*only).to_owned(),
             [first, rest @ ..] => format!("{first} ({})", rest.join(", ")),
         }

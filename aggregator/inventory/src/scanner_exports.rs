@@ -14,7 +14,7 @@ pub enum Scanner {
     Greenbone,
 }
 
-wardmesh_common::serialize_as_str!(Scanner);
+wardmesh_common::words_in_json!(Scanner);
 
 impl Scanner {
     pub const ALL: [Self; 3] = [Self::Nessus, Self::Qualys, Self::Greenbone];

@@ -26,15 +26,14 @@ pub const OBSERVED_MINUTES_MIN: u64 = 4 * 60;
 /// Minutes by which sensors' reports may trail.
 const REPORT_DELAY: u32 = 20;
 
-/// How a class of device shows its use.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Signal {
-    Examinations,
-    Infusions,
-    Measurements,
+wardmesh_common::closed_set! {
+    /// How a class of device shows its use.
+    pub enum Signal {
+        Examinations = "examinations",
+        Infusions = "infusions",
+        Measurements = "measurements",
+    }
 }
-
-wardmesh_common::serialize_as_str!(Signal);
 
 const CLASSES: [(&str, Signal); 13] = [
     ("imaging-modality", Signal::Examinations),
@@ -60,14 +59,6 @@ impl Signal {
             .into_iter()
             .find(|(ancestor, _)| knowledge.is_a(class, ancestor))
             .map(|(_, signal)| signal)
-    }
-
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Examinations => "examinations",
-            Self::Infusions => "infusions",
-            Self::Measurements => "measurements",
-        }
     }
 
     /// Removes what the signal does not support. Returns whether encryption makes the hours unknown.

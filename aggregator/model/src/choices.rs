@@ -41,27 +41,27 @@ macro_rules! choices {
 choices! {
     pub, described in feature = "testkit";
     Audiences = wardmesh_detection::guides::cards::AUDIENCES;
-    Categories = Category::ALL.iter().map(|one| one.as_str());
-    Criticalities = Criticality::ALL.iter().map(|one| one.as_str());
-    Dispositions = Remedy::ALL.iter().map(|one| one.as_str());
+    Categories = Category::WORDS.iter().copied();
+    Criticalities = Criticality::WORDS.iter().copied();
+    Dispositions = Remedy::WORDS.iter().copied();
     Exercises = wardmesh_detection::drills::all().iter().map(|one| one.name.as_str());
-    FindingStatuses = Status::ALL.iter().map(|one| one.as_str());
+    FindingStatuses = Status::WORDS.iter().copied();
     Ratings = wardmesh_vulnerabilities::advisories::Rating::ALL.map(|one| one.1);
     PolicyLevels = wardmesh_segmentation::level::Level::WITH_CONTAIN.map(|one| one.as_str()), default "contain";
     NeedAnswerWords = wardmesh_segmentation::answers::NEED_ANSWERS;
-    Lifecycles = Lifecycle::ALL.iter().map(|one| one.as_str());
+    Lifecycles = Lifecycle::WORDS.iter().copied();
     // The first stage, `discovered`, is the absence of a label.
     LifecycleLabels = Lifecycles::words().split_off(1);
     RemoteTools = wardmesh_common::remote_tools::REMOTE_TOOLS;
-    Roles = Role::ALL.iter().map(|one| one.as_str());
+    Roles = Role::WORDS.iter().copied();
     Rules = RULES.iter().flat_map(|rule| rule.names()).map(|rule| rule.as_str());
     Severities = Severity::ALL.map(Severity::as_str);
-    SinkFormats = Format::ALL.iter().map(|one| one.as_str());
-    SinkTypes = SinkType::ALL.iter().map(|one| one.as_str());
-    Teams = wardmesh_domain::state::resources::contacts::Team::ALL.iter().map(|one| one.as_str());
-    AddressUses = wardmesh_inventory::uses::Use::ALL.iter().map(|one| one.as_str());
-    QuestionKinds = crate::inventory::questions::KINDS.into_iter();
-    Verdicts = wardmesh_domain::state::detection::handling::Verdict::ALL.iter().map(|one| one.as_str());
-    Listings = wardmesh_domain::state::detection::views::Listing::ALL.iter().map(|one| one.as_str());
-    Topics = Topic::ALL.iter().map(|one| one.as_str());
+    SinkFormats = Format::WORDS.iter().copied();
+    SinkTypes = SinkType::WORDS.iter().copied();
+    Teams = wardmesh_domain::state::resources::contacts::Team::WORDS.iter().copied();
+    AddressUses = wardmesh_inventory::uses::Use::WORDS.iter().copied();
+    QuestionKinds = crate::inventory::questions::QuestionKind::WORDS.iter().copied();
+    Verdicts = wardmesh_domain::state::detection::handling::Verdict::WORDS.iter().copied();
+    Listings = wardmesh_domain::state::detection::views::Listing::WORDS.iter().copied();
+    Topics = Topic::WORDS.iter().copied();
 }

@@ -3,7 +3,9 @@
 //! Each resource has a module in its subject's folder, such as [`inventory::devices`]. A list is an [`envelope::List`].
 //! The doc comments are the descriptions of `openapi.json`.
 //!
-//! This crate computes nothing. From the crates below, it takes only IDs, times and closed sets of words.
+//! This crate computes nothing. From the crates below, it takes only IDs, times and the closed [`sets`] of words.
+//! An answer that the console reads derives `Deserialize`. The CLI shares the report and the doctor, and may ask a node
+//! of the previous release, so a new member of an answer that they read needs a default.
 //!
 //! # Example
 //!
@@ -24,6 +26,7 @@ pub mod inventory;
 pub mod lists;
 pub mod members;
 pub mod segmentation;
+pub mod sets;
 pub mod system;
 pub mod tables;
 pub mod vulnerabilities;

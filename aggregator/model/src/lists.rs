@@ -2,31 +2,31 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::ToSchema;
 use crate::envelope::{Meta, Page};
 
 /// A kind of row.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 pub struct ListKind {
     /// The last segment of its path.
-    pub name: &'static str,
+    pub name: String,
     /// The filter of a request without one.
-    pub filter: &'static str,
+    pub filter: String,
     /// Its default sort keys.
-    pub sort: &'static str,
+    pub sort: String,
     /// Its default columns.
-    pub columns: &'static str,
+    pub columns: String,
     /// The names of the fields that people ask for most, in that order.
-    pub common: Vec<&'static str>,
+    pub common: Vec<String>,
     /// Its fields. One of the type `device` also has each field of devices, as in `server.class`.
     pub fields: Vec<ListField>,
 }
 
 /// One page of rows.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 pub struct ListPage {
     /// Rows on this page, in the order of their groups.
     pub data: Vec<ListRow>,
@@ -39,7 +39,7 @@ pub struct ListPage {
 }
 
 /// A list's query as it was understood, and its totals.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 pub struct ListSummary {
     /// Number of rows that pass the filter.
     pub total: usize,
@@ -66,7 +66,7 @@ pub struct ListSummary {
 }
 
 /// A field of a list.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ListField {
     /// Its name in filters, columns, sort keys and groups.
     pub name: String,
@@ -74,16 +74,16 @@ pub struct ListField {
     pub label: String,
     /// Such as `text`, `number`, `time` or `device`.
     #[serde(rename = "type")]
-    pub kind: &'static str,
+    pub kind: String,
     /// Its closed set of values, if it has one.
-    pub choices: Vec<&'static str>,
+    pub choices: Vec<String>,
     /// Present and true if another field replaces it. It keeps working.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub superseded: Option<bool>,
 }
 
 /// One term of a filter.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ListTerm {
     /// The term as a filter spells it.
     pub text: String,
@@ -98,7 +98,7 @@ pub struct ListTerm {
 }
 
 /// The rows that share some values.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ListGroup {
     /// The terms that select these values.
     pub filter: String,
@@ -111,7 +111,7 @@ pub struct ListGroup {
 }
 
 /// One row of a list.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 pub struct ListRow {
     /// Its ID.
     pub id: String,
@@ -131,7 +131,7 @@ pub struct ListRow {
 }
 
 /// A completion of a typed text.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ListSuggestion {
     /// A whole term, or the start of one.
     pub text: String,

@@ -19,20 +19,6 @@ pub(crate) const fn is_zero(count: &usize) -> bool {
     *count == 0
 }
 
-/// Values in the words of their `Display`.
-pub(crate) fn displayed_all<T: Display, S: Serializer>(
-    values: &[T],
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    struct Shown<'a, T>(&'a T);
-    impl<T: Display> Serialize for Shown<'_, T> {
-        fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-            serializer.collect_str(self.0)
-        }
-    }
-    serializer.collect_seq(values.iter().map(Shown))
-}
-
 /// A time in RFC 3339, in UTC and with milliseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Time(pub Timestamp);
@@ -47,4 +33,18 @@ impl Serialize for Time {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(self.0.rfc3339_millis().as_str())
     }
+}
+
+impl<'de> Deserialize<'de> for Time {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        wardmesh_common::as_text::parsed(from).map(Self)
+    }
+}
+
+/// A setting as the API returns it: with its name, which a request gives in the path.
+#[derive(Deserialize)]
+pub struct Named<T> {
+    pub name: String,
+    #[serde(flatten)]
+    pub setting: T,
 }

@@ -1,11 +1,11 @@
 //! The layout that every import of a table reports.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 
 /// A record of how a table was read.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct TableLayout {
     /// The columns that were used.
     pub columns: Vec<TableColumn>,
@@ -16,7 +16,7 @@ pub struct TableLayout {
 }
 
 /// A column and the field that it fills.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct TableColumn {
     /// Field name.
     pub field: String,

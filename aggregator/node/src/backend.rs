@@ -22,12 +22,13 @@ use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::{Feature, State};
 use wardmesh_inventory::device_journal::DeviceJournal;
 use wardmesh_inventory::profiling::Library;
+use wardmesh_model::envelope::Consistency;
 use wardmesh_query::access::oidc::Oidc;
 use wardmesh_query::access::{AdminToken, SignInSettings};
 use wardmesh_query::backend::machine::Machine;
 use wardmesh_query::backend::{
-    Answered, Backend, Backup, ChangeFailure, Check, ClusterStatus, Consistency, EventsError,
-    Founded, Freshness, InitError, InitRequest, Member, MemberChange, MemberChanged, MemberStatus,
+    Answered, Backend, Backup, ChangeFailure, Check, ClusterStatus, EventsError, Founded,
+    Freshness, InitError, InitRequest, Member, MemberChange, MemberChanged, MemberStatus,
     ProposeError, ReadError, Reading,
 };
 use wardmesh_query::system::metrics::Metrics;

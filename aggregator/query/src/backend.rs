@@ -15,6 +15,7 @@ use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_inventory::device_journal::DeviceJournal;
 use wardmesh_inventory::profiling::Library;
+use wardmesh_model::envelope::Consistency;
 use wardmesh_store::rollups::Rollups;
 use wardmesh_store::{EventPage, EventQuery, EventRef, Store, StoredEvent};
 
@@ -27,7 +28,7 @@ mod members;
 mod pins;
 
 pub use backup::{Backup, ReadAt};
-pub use members::{ChangeFailure, ChangeFault, MemberChange, MemberChanged, MemberRole};
+pub use members::{ChangeFailure, ChangeFault, MemberChange, MemberChanged};
 pub use pins::{Pins, renewed};
 
 /// The state to read from, for as long as one answer is made and never across an await.
@@ -204,33 +205,6 @@ pub trait Backend: Send + Sync + 'static {
     /// Told of each answer, for the metrics.
     fn answered(&self, answer: &Answered<'_>) {
         let _ = answer;
-    }
-}
-
-/// How much an answer must know.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Consistency {
-    /// What this node has applied.
-    Local,
-    /// Everything that the leader had committed when the request came.
-    #[default]
-    Leader,
-    /// The same, with a quorum's word that the leader still leads (ReadIndex).
-    Linearizable,
-}
-
-impl Consistency {
-    /// Every level, weakest first.
-    pub const ALL: [Self; 3] = [Self::Local, Self::Leader, Self::Linearizable];
-
-    /// `local`, `leader` or `linearizable`.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Local => "local",
-            Self::Leader => "leader",
-            Self::Linearizable => "linearizable",
-        }
     }
 }
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use wardmesh_common::time::Timestamp;
 use wardmesh_model::members::Time;
+use wardmesh_model::sets::RiskLevel;
 
 /// RFC 3339 UTC with milliseconds.
 pub const fn time(at: Timestamp) -> Time {
@@ -45,12 +46,12 @@ pub fn deadline(text: &str, now: Timestamp) -> Option<Timestamp> {
 }
 
 /// The CVSS rating of a score in tenths.
-pub const fn severity(tenths: u8) -> &'static str {
+pub const fn severity(tenths: u8) -> RiskLevel {
     match tenths {
-        0 => "none",
-        1..40 => "low",
-        40..70 => "medium",
-        70..90 => "high",
-        90.. => "critical",
+        0 => RiskLevel::None,
+        1..40 => RiskLevel::Low,
+        40..70 => RiskLevel::Medium,
+        70..90 => RiskLevel::High,
+        90.. => RiskLevel::Critical,
     }
 }

@@ -20,15 +20,17 @@ use wardmesh_domain::state::testkit::{Fleet, at, from_ip, says, sensor, sighting
 use wardmesh_inventory::device_journal::DeviceJournal;
 use wardmesh_inventory::profiling::Profiler;
 use wardmesh_inventory::testkit::apply_and_classify;
+use wardmesh_model::envelope::Consistency;
+use wardmesh_model::system::members::MemberRole;
 use wardmesh_store::rollups::Rollups;
 use wardmesh_store::{EventPage, EventQuery, EventRef, StoredEvent};
 
 use crate::access::SignInSettings;
 use crate::access::oidc::Oidc;
 use crate::backend::{
-    Answered, Backend, Backup, ChangeFailure, ChangeFault, Check, ClusterStatus, Consistency,
-    EventsError, Founded, Freshness, InitError, InitRequest, Member, MemberChange, MemberChanged,
-    MemberRole, MemberStatus, ProposeError, ReadError, Reading,
+    Answered, Backend, Backup, ChangeFailure, ChangeFault, Check, ClusterStatus, EventsError,
+    Founded, Freshness, InitError, InitRequest, Member, MemberChange, MemberChanged, MemberStatus,
+    ProposeError, ReadError, Reading,
 };
 
 pub const TOKEN: &str = "correct-horse";

@@ -130,12 +130,15 @@ pub(super) fn moving_names(
     all
 }
 
+wardmesh_common::closed_set! {
+    pub enum PolicyQuestionKind { Need = "need", Network = "network", Name = "name" }
+}
+
 #[derive(Debug)]
 pub struct Question {
     /// A need's name, a network's prefix, or `dns:NAME`.
     pub id: String,
-    /// `need`, `network` or `name`.
-    pub kind: &'static str,
+    pub kind: PolicyQuestionKind,
     pub text: String,
     /// The traffic that is blocked without an answer.
     pub detail: String,
@@ -169,7 +172,7 @@ impl Review {
     pub fn questions(&self, site: &Site) -> Vec<Question> {
         let networks = self.limited.iter().map(|(network, limited)| Question {
             id: network.to_string(),
-            kind: "network",
+            kind: PolicyQuestionKind::Network,
             text: format!(
                 "Only {}, or all of {}?",
                 names(site, &limited.hosts),
@@ -184,7 +187,7 @@ impl Review {
         });
         let vendors = self.moving.iter().map(|(name, moving)| Question {
             id: Peer::Name(name.clone()).to_string(),
-            kind: "name",
+            kind: PolicyQuestionKind::Name,
             text: format!(
                 "Only the addresses that {name} has had, or {} to the whole internet?",
                 sample_of(&moving.services, NAMED_MAX)
@@ -197,7 +200,7 @@ impl Review {
         });
         let needs = self.open_needs().map(|one| Question {
             id: one.need.name.clone(),
-            kind: "need",
+            kind: PolicyQuestionKind::Need,
             text: one.need.question.clone(),
             detail: match one.hosts.is_empty() {
                 true => one.need.blocked.clone(),

@@ -13,26 +13,17 @@ use crate::services::next_ports;
 use crate::site::Devices;
 use crate::traffic::{Conversation, History};
 
-/// The finding that a blocked call raises.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Verdict {
-    Interruption,
-    Violation,
-    /// None: a stranger was stopped, or a computer at a covered address.
-    Stopped,
+wardmesh_common::closed_set! {
+    /// The finding that a blocked call raises.
+    pub enum Verdict {
+        Interruption = "interruption",
+        Violation = "violation",
+        /// None: a stranger was stopped, or a computer at a covered address.
+        Stopped = "stopped",
+    }
 }
 
-wardmesh_common::serialize_as_str!(Verdict);
-
 impl Verdict {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Interruption => "interruption",
-            Self::Violation => "violation",
-            Self::Stopped => "stopped",
-        }
-    }
-
     fn of(call: &Call<'_>) -> Self {
         let one = call.conversation;
         match call.outcome {

@@ -106,8 +106,12 @@ impl Comparison {
     }
 }
 
+wardmesh_common::closed_set! {
+    pub enum Outcome { Blocked = "blocked", Allowed = "allowed", Check = "check" }
+}
+
 /// `blocked`, `allowed`, or `check` if the rules allow the service only to hosts that may not be the peer's counterpart.
-pub fn outcome(rules: &Ruleset, need: &Need, used: &Use) -> &'static str {
+pub fn outcome(rules: &Ruleset, need: &Need, used: &Use) -> Outcome {
     let direction = if need.is_outbound { Direction::Outbound } else { Direction::Inbound };
     let protocol = if need.transport == Transport::Tcp { Protocol::TCP } else { Protocol::UDP };
     match used
@@ -115,8 +119,10 @@ pub fn outcome(rules: &Ruleset, need: &Need, used: &Use) -> &'static str {
         .iter()
         .any(|ip| rules.blocker(direction, *ip, protocol, need.port).is_some())
     {
-        false => "allowed",
-        true if !need.is_external && rules.has_peers_for(direction, protocol, need.port) => "check",
-        true => "blocked",
+        false => Outcome::Allowed,
+        true if !need.is_external && rules.has_peers_for(direction, protocol, need.port) => {
+            Outcome::Check
+        }
+        true => Outcome::Blocked,
     }
 }

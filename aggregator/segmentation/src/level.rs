@@ -28,7 +28,7 @@ pub enum Level {
     Contain,
 }
 
-wardmesh_common::serialize_as_str!(Level);
+wardmesh_common::words_in_json!(Level, Self::WITH_CONTAIN);
 
 impl Level {
     /// The allow-lists, from the widest to the narrowest.

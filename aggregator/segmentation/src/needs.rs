@@ -38,22 +38,11 @@ impl Deref for Need {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Status {
-    Seen,
-    Allowed,
-    Open,
-}
-
-wardmesh_common::serialize_as_str!(Status);
-
-impl Status {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Seen => "seen",
-            Self::Allowed => "allowed",
-            Self::Open => "open",
-        }
+wardmesh_common::closed_set! {
+    pub enum Status {
+        Seen = "seen",
+        Allowed = "allowed",
+        Open = "open",
     }
 }
 

@@ -20,29 +20,18 @@ use crate::ruleset::{DHCP, DHCPV6, DNS, DO_NOT_BLOCK, NTP, Ruleset, port_ranges}
 use crate::site::Devices;
 use crate::traffic::History;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Kind {
-    /// The services that the level `contain` closes.
-    RansomwarePaths,
-    Administration,
-    Web,
-    Dhcp,
-    Other,
+wardmesh_common::closed_set! {
+    pub enum Kind {
+        /// The services that the level `contain` closes.
+        RansomwarePaths = "ransomware-paths",
+        Administration = "administration",
+        Web = "web",
+        Dhcp = "dhcp",
+        Other = "other",
+    }
 }
 
-wardmesh_common::serialize_as_str!(Kind);
-
 impl Kind {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::RansomwarePaths => "ransomware-paths",
-            Self::Administration => "administration",
-            Self::Web => "web",
-            Self::Dhcp => "dhcp",
-            Self::Other => "other",
-        }
-    }
-
     fn of(direction: Direction, protocol: Protocol, port: u16) -> Self {
         let mut web = administration::services().iter().filter(|one| one.own_servers);
         match () {

@@ -93,7 +93,7 @@ pub enum Standing {
     NotAffected,
 }
 
-wardmesh_common::serialize_as_str!(Standing);
+wardmesh_common::words_in_json!(Standing);
 
 impl Standing {
     /// All, the worst first.

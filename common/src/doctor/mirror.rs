@@ -34,7 +34,7 @@ pub enum Kind {
     Drops,
 }
 
-crate::serialize_as_str!(Kind);
+crate::words_in_json!(Kind);
 
 impl Kind {
     /// A kind is stored as its index in this list, so new ones go last.

@@ -34,7 +34,7 @@ pub enum Lane {
     Bulk,
 }
 
-crate::serialize_as_str!(Lane);
+crate::words_in_json!(Lane);
 
 impl Lane {
     /// Both lanes, urgent first.

@@ -3,20 +3,22 @@
 use wardmesh_connectors::sinks::settings::formats;
 use wardmesh_domain::state::detection::sinks::SinkType;
 use wardmesh_model::choices;
+use wardmesh_model::inventory::devices::reconciliation::Discrepancy;
+use wardmesh_model::system::sensors::SensorState;
+use wardmesh_model::work::items::WorkStatus;
 use wardmesh_query::inventory::device_search::Attribute;
 use wardmesh_vulnerabilities::exposures::Standing;
 
-use crate::backend::Consistency;
 use crate::query::inventory::device_filter;
-use crate::query::system::site_health::STATES;
+use wardmesh_model::envelope::Consistency;
 
 choices! {
     pub(crate), described in test;
     Buckets = ["hour", "day"];
     CategoryFilters = device_filter::categories();
-    Consistencies = Consistency::ALL.map(Consistency::as_str), default "leader";
+    Consistencies = Consistency::WORDS.iter().copied(), default "leader";
     DeviceAttributes = Attribute::parameters().map(|one| one.1);
-    Discrepancies = ["unlisted", "unseen", "differing"];
+    Discrepancies = Discrepancy::WORDS.iter().copied();
     Expansions = ["detail"];
     ExposureStates = Standing::ALL.map(Standing::as_str);
     FindingOrders = ["newest", "severity"], default "newest";
@@ -29,12 +31,12 @@ choices! {
     RecordFilters = ["current", "stored", "none"];
     SeenFilters = crate::query::inventory::device_filter::SEEN;
     ServiceStates = crate::query::inventory::device_filter::SERVICE_STATES;
-    SensorStates = STATES;
-    SessionStatuses = wardmesh_detection::remote_access::Verdict::WORDS;
+    SensorStates = SensorState::WORDS.iter().copied();
+    SessionStatuses = wardmesh_detection::remote_access::Verdict::ALL.iter().map(|one| one.as_str());
     StreamFormats = formats(SinkType::Syslog).iter().map(|one| one.as_str()), default "json";
     FleetAxes = ["model", "site", "class"].into_iter();
     UnitStates = wardmesh_domain::state::detection::work::Progress::ALL.iter().map(|one| one.as_str());
-    WorkStatuses = ["open", "overdue", "closed"].into_iter();
+    WorkStatuses = WorkStatus::WORDS.iter().copied();
 }
 
 /// The error message for a value outside a closed set.

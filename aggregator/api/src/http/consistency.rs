@@ -14,7 +14,7 @@ use super::page::{LIMIT_DEFAULT, LongPage, Rows, link};
 use super::parameters::Asked;
 use super::problem::{Problem, kinds};
 use crate::Api;
-use crate::backend::{Consistency, Freshness};
+use crate::backend::Freshness;
 use crate::http::openapi::IntoParams;
 use crate::query::consistency::{RETRY, WAIT_DEFAULT, WAITING_MAX, heard};
 use crate::query::format::{millis, time};
@@ -22,6 +22,7 @@ use crate::query::parameters::Parameters;
 use crate::query::requester::Oldest;
 use crate::query::system::site_health::{Now, partial_sites};
 use crate::query::view::View;
+use wardmesh_model::envelope::Consistency;
 
 pub(super) const APPLIED_INDEX: HeaderName = HeaderName::from_static("wardmesh-applied-index");
 const LEADER: HeaderName = HeaderName::from_static("wardmesh-leader");
@@ -102,7 +103,7 @@ impl Api {
 
 fn consistency(parameters: &Parameters<'_>) -> Result<Option<Consistency>, Problem> {
     let Some(text) = parameters.one("consistency")? else { return Ok(None) };
-    let known = Consistency::ALL.into_iter().find(|known| known.as_str() == text);
+    let known = Consistency::ALL.iter().copied().find(|known| known.as_str() == text);
     let cause = || not_among(text, &Consistencies::words());
     known.map(Some).ok_or_else(|| Problem::parameter("consistency", cause()))
 }
@@ -119,7 +120,7 @@ impl Fresh {
             as_of: time(view.at()),
             applied_index: view.applied(),
             updating: false,
-            consistency: self.consistency.as_str(),
+            consistency: self.consistency,
             staleness_ms: self.last_contact.map(millis),
             partial_sites: partial_sites(view, self.now(view)),
             since: None,

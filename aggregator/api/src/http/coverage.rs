@@ -10,7 +10,11 @@ pub(crate) fn coverage_view(coverage: &Coverage, warnings: Vec<String>) -> Cover
         checked: coverage.checked,
         partly_checked: coverage.partly_checked,
         not_checked: coverage.not_checked,
-        reasons: Gap::ALL.map(Gap::as_str).into_iter().zip(coverage.gaps).collect(),
+        reasons: Gap::ALL
+            .map(|gap| gap.as_str().to_owned())
+            .into_iter()
+            .zip(coverage.gaps)
+            .collect(),
         notes: Vec::new(),
         warnings,
     }

@@ -18,12 +18,12 @@ use super::parameters::Asked;
 use super::problem::{Problem, kinds};
 use crate::Api;
 use crate::access::principal::Principal;
-use crate::backend::Consistency;
 use crate::http::openapi::IntoParams;
 use crate::query::inventory::device_filter;
 use crate::query::parameters::Parameters;
 use crate::query::requester::Requester;
 use crate::query::view::View;
+use wardmesh_model::envelope::Consistency;
 
 /// Items of a page where the request names no number.
 pub(crate) const LIMIT_DEFAULT: usize = 100;

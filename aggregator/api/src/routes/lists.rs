@@ -39,11 +39,11 @@ async fn list_lists(api: Api, request: ListRequest) -> Reply {
         all,
         |(at, _)| [*at],
         |(_, one)| ListKind {
-            name: one.name,
-            filter: one.filter,
-            sort: one.sort,
-            columns: one.columns,
-            common: common_fields(one),
+            name: one.name.to_owned(),
+            filter: one.filter.to_owned(),
+            sort: one.sort.to_owned(),
+            columns: one.columns.to_owned(),
+            common: common_fields(one).iter().map(ToString::to_string).collect(),
             fields: one
                 .fields
                 .iter()

@@ -1,7 +1,6 @@
 //! What every route needs to parse a request, read or write, and answer.
 
 pub(crate) use crate::Api;
-pub(crate) use crate::backend::Consistency;
 pub(crate) use crate::http::body::Body;
 pub(crate) use crate::http::consistency::{ReadParameters, applied_at};
 pub(crate) use crate::http::operation::operations;
@@ -24,4 +23,5 @@ pub(crate) use wardmesh_common::id::{DeviceId, SiteId};
 pub(crate) use wardmesh_common::time::Timestamp;
 pub(crate) use wardmesh_describe::describe;
 pub(crate) use wardmesh_domain::state::intents::Intent;
+pub(crate) use wardmesh_model::envelope::Consistency;
 pub(crate) use wardmesh_model::envelope::List;

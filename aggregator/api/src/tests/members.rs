@@ -3,9 +3,10 @@
 use axum::body::Body;
 use axum::http::Request;
 use serde_json::json;
+use wardmesh_model::system::members::MemberRole;
 
 use super::fake::{Answer, Client, fake};
-use crate::backend::{ChangeFault, MemberChange, MemberRole};
+use crate::backend::{ChangeFault, MemberChange};
 
 const MEMBERS: &str = "/api/v1/cluster/members";
 

@@ -24,15 +24,6 @@ impl Cause {
     pub const fn is_fault(self) -> bool {
         matches!(self, Self::Unavailable | Self::Incomplete)
     }
-
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Unavailable => "unavailable",
-            Self::Incomplete => "incomplete",
-            Self::NotStored => "not-stored",
-            Self::Expired => "expired",
-        }
-    }
 }
 
 /// A period from which events may be missing.

@@ -78,7 +78,7 @@ impl Reader {
             self.worsened(state, step).filter(|_| next.number == self.cursor.change + 1)?;
         let subject = Changed::Finding(FindingChange::of(incident, Transition::Escalated));
         let mut message = self.render(state, &Change { subject, ..next.clone() })?;
-        let id = step.id.to_string();
+        let id = step.id;
         let news = message.finding.timeline.iter().find(|one| one.finding == id)?;
         message.heading = Some(news.headline.clone());
         Some(message)

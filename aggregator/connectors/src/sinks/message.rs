@@ -246,9 +246,7 @@ impl Message {
             Some(Host::of(&*Device::within(device, new.site.as_slice())?))
         };
         let host = |(_, unit): &(u64, Unit)| match unit {
-            Unit::Seen(id) => {
-                summary(*id).unwrap_or(Host { device: Some(id.to_string()), ..Host::default() })
-            }
+            Unit::Seen(id) => summary(*id).unwrap_or(Host { device: Some(*id), ..Host::default() }),
             Unit::Listed(key) => Host { name: Some(key.clone()), ..Host::default() },
         };
         let count = new.units.len();

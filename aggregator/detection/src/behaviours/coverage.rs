@@ -166,13 +166,20 @@ pub struct Sight<'a> {
     pub learning_until: Option<Timestamp>,
 }
 
+wardmesh_common::closed_set! {
+    pub enum BehaviourState {
+        Watched = "watched",
+        Learning = "learning",
+        NotVisible = "not_visible",
+    }
+}
+
 #[derive(Debug)]
 pub struct Covered {
     pub behaviour: &'static str,
     pub rule: &'static str,
     pub tactic: &'static str,
-    /// `watched`, `learning` or `not_visible`.
-    pub state: &'static str,
+    pub state: BehaviourState,
     pub reason: String,
 }
 
@@ -190,14 +197,16 @@ impl Sight<'_> {
                 self.blindness().or_else(|| needs.iter().find_map(|need| self.lack(*need))),
                 self.learning_until,
             ) {
-                (Some(reason), _) => ("not_visible", reason),
-                (None, Some(until)) if needs.contains(&Baseline) => {
-                    ("learning", format!("the learning period ends at {:.19}Z", until.to_string()))
-                }
-                (None, _) if needs.contains(&ClearSmb) && self.seen.smb[1] > 0 => {
-                    ("watched", format!("{}, and not in the SMB that is encrypted", self.limits()))
-                }
-                (None, _) => ("watched", self.limits()),
+                (Some(reason), _) => (BehaviourState::NotVisible, reason),
+                (None, Some(until)) if needs.contains(&Baseline) => (
+                    BehaviourState::Learning,
+                    format!("the learning period ends at {:.19}Z", until.to_string()),
+                ),
+                (None, _) if needs.contains(&ClearSmb) && self.seen.smb[1] > 0 => (
+                    BehaviourState::Watched,
+                    format!("{}, and not in the SMB that is encrypted", self.limits()),
+                ),
+                (None, _) => (BehaviourState::Watched, self.limits()),
             };
             let tactic = match catalogue::find(rule).and_then(Definition::tactic) {
                 Some(tactic) => tactic.as_str(),

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 use wardmesh_common::id::DeviceId;
 use wardmesh_common::rule::RuleName;
-use wardmesh_common::wording::{counted, listed, minute};
+use wardmesh_common::wording::{counted, listed, minute_of};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::Endpoint;
 use wardmesh_domain::state::detection::findings::{Finding, Severity};
@@ -64,7 +64,7 @@ pub(super) fn name_server(mut host: Host, dependents: Option<&str>) -> Host {
 pub(super) fn by_kind(host: &Host) -> String {
     let noun = &host.noun;
     let article = match () {
-        () if noun.is_empty() => return host.short_name().to_owned(),
+        () if noun.is_empty() => return host.short_name(),
         () if SINGLE_KINDS.iter().any(|kind| noun.ends_with(kind)) => "the",
         // An acronym is spelt out.
         () if noun.starts_with(['a', 'e', 'i', 'o', 'u', 'E', 'H', 'I', 'M', 'X']) => "an",
@@ -75,7 +75,7 @@ pub(super) fn by_kind(host: &Host) -> String {
 
 /// `the office PC ws-17`.
 pub(super) fn by_name(host: &Host) -> String {
-    match (host.noun.as_str(), host.short_name()) {
+    match (host.noun.as_str(), host.short_name().as_str()) {
         ("", name) => name.to_owned(),
         (noun, name) if name.eq_ignore_ascii_case(noun) => format!("the {noun}"),
         (noun, name) => format!("the {noun} {name}"),
@@ -250,7 +250,7 @@ impl FindingFacts {
         let shown =
             steps.filter(|(step, number)| *number < STEPS_MAX || *number == count || step.gravest);
         let shown = Vec::from_iter(shown.map(|(step, number)| {
-            let time = minute(&step.at).unwrap_or_default();
+            let time = minute_of(step.at);
             (format!("Step {number}"), format!("{time}: {}", step.summary))
         }));
         let rest = (count - shown.len()) as u64;

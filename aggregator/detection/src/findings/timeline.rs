@@ -2,13 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Serialize, Serializer};
+use wardmesh_common::id::FindingId;
 use wardmesh_common::rule::RuleName;
+use wardmesh_common::time::Timestamp;
 use wardmesh_common::wording::{counted, sentence};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::alerts::Endpoint;
 use wardmesh_domain::state::detection::finding_devices::Role;
-use wardmesh_domain::state::detection::findings::Finding;
+use wardmesh_domain::state::detection::findings::{Finding, Severity, Status};
 use wardmesh_domain::state::detection::steps::{AMOUNT, Action};
 
 use super::account::{by_kind, by_name, dependents, name_server};
@@ -21,13 +23,15 @@ const PREPOSITIONS: [&str; 6] = [" on a share of", " from", " of", " on", " to",
 /// One finding of an incident. The API's `IncidentStep` schema describes each member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Step {
-    pub at: String,
-    pub until: String,
-    pub finding: String,
+    #[serde(serialize_with = "in_millis")]
+    pub at: Timestamp,
+    #[serde(serialize_with = "in_millis")]
+    pub until: Timestamp,
+    pub finding: FindingId,
     pub site: String,
     pub rule: String,
-    pub severity: &'static str,
-    pub status: &'static str,
+    pub severity: Severity,
+    pub status: Status,
     pub title: String,
     pub summary: String,
     pub action: String,
@@ -45,6 +49,11 @@ pub struct Step {
     /// The step as a title: its hosts by their kinds, its site, and then their names.
     #[serde(skip)]
     pub headline: String,
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "the signature that serde calls")]
+fn in_millis<S: Serializer>(time: &Timestamp, to: S) -> Result<S::Ok, S::Error> {
+    to.serialize_str(time.rfc3339_millis().as_str())
 }
 
 fn amounts(part: &Finding) -> BTreeMap<String, u64> {
@@ -94,13 +103,13 @@ impl Step {
         let summary = words(by_name);
         let bare = PREPOSITIONS.iter().find_map(|word| action.words.strip_suffix(word));
         Self {
-            at: began(part).to_rfc3339_millis(),
-            until: part.last_seen.to_rfc3339_millis(),
-            finding: part.id.to_string(),
+            at: began(part),
+            until: part.last_seen,
+            finding: part.id,
             site,
             rule: part.rule.clone(),
-            severity: part.severity.as_str(),
-            status: state.status_of(part).as_str(),
+            severity: part.severity,
+            status: state.status_of(part),
             title: part.title.clone(),
             summary,
             action: sentence(bare.unwrap_or(action.words)),

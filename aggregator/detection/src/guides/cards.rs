@@ -7,12 +7,18 @@ use serde::Deserialize;
 
 pub const AUDIENCES: [&str; 4] = ["security", "biomedical", "network", "clinical"];
 
-/// The topic of guides without cards: faults of Wardmesh itself, which only its operators handle.
-pub const PLATFORM: &str = "platform";
+wardmesh_common::closed_set! {
+    pub enum GuideTopic {
+        Attack = "attack",
+        Device = "device",
+        /// Faults of Wardmesh itself, which only its operators handle. Their guides have no cards.
+        Platform = "platform",
+    }
+}
 
-const TOPICS: [(&str, &str); 2] = [
-    ("attack", include_str!("../../../guides/cards/attacks.toml")),
-    ("device", include_str!("../../../guides/cards/devices.toml")),
+const TOPICS: [(GuideTopic, &str); 2] = [
+    (GuideTopic::Attack, include_str!("../../../guides/cards/attacks.toml")),
+    (GuideTopic::Device, include_str!("../../../guides/cards/devices.toml")),
 ];
 
 /// The cards of one rule.
@@ -42,8 +48,8 @@ impl Cards {
 }
 
 /// The topic and cards of a rule.
-pub fn of(rule: &str) -> Option<(&'static str, &'static Cards)> {
-    static ALL: LazyLock<[(&str, BTreeMap<String, Cards>); 2]> = LazyLock::new(|| {
+pub fn of(rule: &str) -> Option<(GuideTopic, &'static Cards)> {
+    static ALL: LazyLock<[(GuideTopic, BTreeMap<String, Cards>); 2]> = LazyLock::new(|| {
         TOPICS.map(|(topic, text)| (topic, toml::from_str(text).unwrap_or_default()))
     });
     ALL.iter().find_map(|(topic, rules)| Some((*topic, rules.get(rule)?)))

@@ -25,24 +25,17 @@ pub mod window;
 /// A longer silence ends a session, as it ends a TCP flow in the sensor.
 const IDLE_MAX: Duration = Duration::from_mins(5);
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Verdict {
-    Approved,
-    OutsideWindow,
-    Unapproved,
-    /// Both ends are inside, and the site has no vendors yet.
-    Unreviewed,
-}
-
-wardmesh_common::serialize_as_str!(Verdict);
-
-impl Verdict {
-    pub const WORDS: [&str; 4] = ["approved", "outside-window", "unapproved", "unreviewed"];
-
-    pub const fn as_str(self) -> &'static str {
-        Self::WORDS[self as usize]
+wardmesh_common::closed_set! {
+    pub enum Verdict {
+        Approved = "approved",
+        OutsideWindow = "outside-window",
+        Unapproved = "unapproved",
+        /// Both ends are inside, and the site has no vendors yet.
+        Unreviewed = "unreviewed",
     }
 }
+
+impl Verdict {}
 
 /// A medical device or presumed equipment, as far as vendors' terms select it.
 #[derive(Clone, Debug)]

@@ -2,6 +2,7 @@
 //!
 //! `apply` reads these rows, so changing a released one needs an apply version.
 
+use crate::state::detection::settings::HostRole;
 use wardmesh_common::rule::RuleName;
 
 use super::Severity::{self, High, Informational, Low, Medium};
@@ -84,7 +85,7 @@ pub struct Definition {
     pub is_hygiene: bool,
     /// Its finding names the devices, but not each of their external peers.
     pub omits_peers: bool,
-    job: Option<&'static str>,
+    job: Option<HostRole>,
     since: u16,
 }
 
@@ -120,7 +121,7 @@ impl Definition {
     }
 
     /// The role of an authorised host that most often explains its findings.
-    pub const fn job(&self) -> Option<&'static str> {
+    pub const fn job(&self) -> Option<HostRole> {
         self.job
     }
 
@@ -165,7 +166,7 @@ impl Definition {
         Self { is_expectable: true, ..self }
     }
 
-    const fn job_of(self, role: &'static str) -> Self {
+    const fn job_of(self, role: HostRole) -> Self {
         Self { job: Some(role), ..self }
     }
 }
@@ -210,7 +211,7 @@ pub const CATALOGUE: &[Definition] = &[
         .step(CredentialAccess, "intercepted traffic"),
     rule(RuleName::ArpScan, Medium, Act, "scanned its subnet with ARP")
         .step(Discovery, "scanned the network")
-        .job_of("scanner"),
+        .job_of(HostRole::Scanner),
     rule(RuleName::ClassChanged, Medium, Site, "changed class or vendor"),
     rule(RuleName::CleartextCredentials, Medium, Site, "sent credentials in cleartext").hygiene(),
     rule(
@@ -228,17 +229,17 @@ pub const CATALOGUE: &[Definition] = &[
         Act,
         "had repeated DICOM associations rejected by {peer}",
     )
-    .job_of("monitoring"),
+    .job_of(HostRole::Monitoring),
     rule(RuleName::DicomTitleSweep, High, Act, "guessed DICOM AE titles on {ports} of {peer}")
         .step(Discovery, "guessed DICOM AE titles")
         .with_twin()
-        .job_of("scanner"),
+        .job_of(HostRole::Scanner),
     rule(RuleName::HardCodedPeer, High, Site, "contacted a known hard-coded address")
         .without_peers(),
     rule(RuleName::HostScan, High, Act, "scanned {ports} on many hosts")
         .step(Discovery, "scanned the network")
         .with_twin()
-        .job_of("scanner"),
+        .job_of(HostRole::Scanner),
     rule(RuleName::InventoryFull, High, Site, "were refused or evicted: the inventory is full"),
     rule(RuleName::LegacyProtocol, Low, Site, "used an insecure legacy protocol").hygiene(),
     rule(RuleName::NameSpoofing, High, Act, "spoofed LLMNR or NetBIOS name responses")
@@ -262,24 +263,24 @@ pub const CATALOGUE: &[Definition] = &[
     rule(RuleName::PortScan, High, Act, "scanned many ports of {peer}")
         .step(Discovery, "scanned ports")
         .with_twin()
-        .job_of("scanner"),
+        .job_of(HostRole::Scanner),
     rule(RuleName::PumpServerChanged, High, Act, "changed its pump server to {peer}")
         .step(Impact, "changed its pump server")
         .with_twin(),
     rule(RuleName::RetiredDevice, Medium, Site, "remained active after retirement"),
     rule(RuleName::SecondDhcpServer, High, Act, "acted as an unexpected DHCP server")
         .step(CredentialAccess, "acted as a DHCP server")
-        .job_of("dhcp-server"),
+        .job_of(HostRole::DhcpServer),
     rule(RuleName::SecondRouter, High, Act, "advertised an unexpected router")
         .step(CredentialAccess, "acted as a router")
-        .job_of("router"),
+        .job_of(HostRole::Router),
     rule(RuleName::SuricataAlert, Medium, Source, "triggered a Suricata alert")
         .step(Unknown, "triggered a Suricata alert")
-        .job_of("scanner"),
+        .job_of(HostRole::Scanner),
     behaviour(RuleName::Beacon, 3, CommandAndControl, "kept calling an internet host").outbound(),
     behaviour(RuleName::ConnectionFlood, 4, Impact, "flooded a host with connections")
         .without_weight()
-        .job_of("monitoring"),
+        .job_of(HostRole::Monitoring),
     behaviour(RuleName::DeviceImpersonation, 3, DefenceEvasion, "took a device's MAC address"),
     behaviour(RuleName::DevicesSilent, 3, Impact, "medical devices fell silent"),
     behaviour(RuleName::DicomHarvesting, 3, Collection, "harvested studies"),
@@ -290,15 +291,16 @@ pub const CATALOGUE: &[Definition] = &[
     behaviour(RuleName::FirstAccess, 4, LateralMovement, "used unfamiliar services")
         .without_weight()
         .many_targets()
-        .job_of("monitoring"),
+        .job_of(HostRole::Monitoring),
     behaviour(RuleName::FirstWrite, 5, LateralMovement, "wrote to an unfamiliar share"),
     behaviour(RuleName::Hl7Impersonation, 3, Impact, "forged HL7 messages"),
     behaviour(RuleName::InboundAccess, 4, InitialAccess, "connected from the internet"),
     behaviour(RuleName::MassFileChange, 4, Impact, "changed many files"),
-    behaviour(RuleName::PasswordAttack, 3, CredentialAccess, "tried passwords").job_of("scanner"),
+    behaviour(RuleName::PasswordAttack, 3, CredentialAccess, "tried passwords")
+        .job_of(HostRole::Scanner),
     behaviour(RuleName::RemoteAdministration, 3, LateralMovement, "administered other hosts")
         .many_targets()
-        .job_of("administration"),
+        .job_of(HostRole::Administration),
     behaviour(RuleName::RemoteControlTool, 3, CommandAndControl, "used a remote control tool")
         .outbound(),
     behaviour(RuleName::TicketHarvesting, 4, CredentialAccess, "collected service tickets"),

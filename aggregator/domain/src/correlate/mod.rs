@@ -64,7 +64,7 @@ pub enum Severity {
     Critical,
 }
 
-wardmesh_common::serialize_as_str!(Severity);
+wardmesh_common::words_in_json!(Severity);
 
 impl Severity {
     /// All of them, the least grave first.

@@ -15,7 +15,7 @@ pub struct EventRef {
     pub position: u32,
 }
 
-wardmesh_common::serialize_as_display!(EventRef);
+wardmesh_common::text_in_json!(EventRef);
 
 impl EventRef {
     /// The first place after this one.

@@ -24,7 +24,7 @@ pub enum Use {
     Service,
 }
 
-wardmesh_common::serialize_as_str!(Use);
+wardmesh_common::words_in_json!(Use);
 
 words!(Use { Single => "single", Relay => "relay", Pool => "pool", Service => "service" });
 

@@ -12,12 +12,20 @@ use super::detection::suppression_terms::NEVER;
 use super::intents::Intent;
 use super::{Scoped, State, Stored};
 
+wardmesh_common::closed_set! {
+    pub enum ExceptionKind {
+        Suppression = "suppression",
+        Expected = "expected",
+        Role = "role",
+        Vendor = "vendor",
+    }
+}
+
 /// The reason why findings are not raised or not shown.
 #[derive(Clone, Debug)]
 pub struct Exception {
     pub id: String,
-    /// `suppression`, `expected`, `role` or `vendor`.
-    pub kind: &'static str,
+    pub kind: ExceptionKind,
     /// Device IDs, addresses or prefixes. Empty for any host.
     pub who: Vec<String>,
     /// A rule, a role or a vendor. `None` for every rule.
@@ -50,7 +58,7 @@ impl State {
             let target = terms.and_then(|terms| terms.target.clone());
             Exception {
                 id: suppression_id(one.number),
-                kind: "suppression",
+                kind: ExceptionKind::Suppression,
                 who: hosts.chain(scope.device.map(|id| id.to_string())).collect(),
                 what: scope.rule.clone(),
                 targets: target.into_iter().chain(scope.subject.clone()).collect(),
@@ -69,7 +77,7 @@ impl State {
         for row in Expectation::all(self).filter(|row| row.tenant() == tenant) {
             let decision = decisions.entry(row.number).or_insert_with(|| Exception {
                 id: expected_id(row.number),
-                kind: "expected",
+                kind: ExceptionKind::Expected,
                 who: Vec::from_iter(Some(row.source.clone()).filter(|source| !source.is_empty())),
                 what: Some(row.rule.clone()),
                 targets: Vec::new(),
@@ -94,7 +102,7 @@ impl State {
                     Authorisation { site: site.clone(), role: host.role, prefix: host.prefix };
                 Exception {
                     id: role_id(&granted),
-                    kind: "role",
+                    kind: ExceptionKind::Role,
                     who: vec![host.prefix.to_string()],
                     what: Some(host.role.to_string()),
                     targets: Vec::new(),
@@ -115,7 +123,7 @@ impl State {
             let limits = [&vendor.tools[..], &vendor.windows].concat();
             Exception {
                 id: vendor_id(one.index),
-                kind: "vendor",
+                kind: ExceptionKind::Vendor,
                 who: vendor.sources.iter().map(ToString::to_string).collect(),
                 what: Some(vendor.key.name.clone()),
                 targets: [&vendor.classes[..], &vendor.manufacturers].concat(),

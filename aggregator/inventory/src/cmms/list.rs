@@ -63,6 +63,10 @@ pub struct Line {
     pub(super) former_values_key: Option<String>,
 }
 
+wardmesh_common::closed_set! {
+    pub enum RowStatus { Matched = "matched", Unmatched = "unmatched", Refused = "refused" }
+}
+
 impl Line {
     /// Its tag, serial number, MAC address or host name.
     pub(super) fn name(&self) -> String {
@@ -75,11 +79,11 @@ impl Line {
         self.errors.is_empty() && !self.locator.key.is_empty()
     }
 
-    pub fn status(&self) -> &'static str {
+    pub fn status(&self) -> RowStatus {
         match (self.errors.is_empty(), self.listed.device) {
-            (false, _) => "refused",
-            (true, Some(_)) => "matched",
-            (true, None) => "unmatched",
+            (false, _) => RowStatus::Refused,
+            (true, Some(_)) => RowStatus::Matched,
+            (true, None) => RowStatus::Unmatched,
         }
     }
 }

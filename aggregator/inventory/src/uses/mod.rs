@@ -29,27 +29,15 @@ pub use signs::{Sign, bridging};
 /// An address that a device has not used for this long says nothing about it.
 const CURRENT: Duration = Duration::from_hours(24);
 
-/// How far a use can be relied on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Standing {
-    /// A sign shows it, and may be forged.
-    Suspected,
-    /// The rule of belief, a zone, a role or a label shows it.
-    Established,
-    /// An `address-use` document states it.
-    Declared,
-}
-
-wardmesh_common::serialize_as_str!(Standing);
-
-impl Standing {
-    /// The word in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Suspected => "suspected",
-            Self::Established => "established",
-            Self::Declared => "declared",
-        }
+wardmesh_common::closed_set! {
+    /// How far a use can be relied on.
+    pub enum Standing {
+        /// A sign shows it, and may be forged.
+        Suspected = "suspected",
+        /// The rule of belief, a zone, a role or a label shows it.
+        Established = "established",
+        /// An `address-use` document states it.
+        Declared = "declared",
     }
 }
 

@@ -7,7 +7,7 @@ use crate::access::credentials::CredentialView;
 use crate::access::people::PersonView;
 
 /// The caller as a person.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Account)]
 pub struct AccountView {
     #[serde(flatten)]

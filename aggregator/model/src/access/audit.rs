@@ -1,16 +1,16 @@
 //! Entries of the audit log.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use wardmesh_common::id::TenantId;
 
 use crate::ToSchema;
 
 /// An audit log entry.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Deed)]
 pub struct DeedView {
     /// Tenant that owns the entry.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "default")]
     pub tenant: TenantId,
     /// Sequence number within the tenant, starting at 1.
     pub number: u64,

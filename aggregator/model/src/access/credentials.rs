@@ -2,14 +2,15 @@
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{SiteId, TenantId};
-use wardmesh_domain::state::resources::credentials::Role;
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::Roles;
 use crate::members::Time;
+use crate::sets::Role;
 
 /// The authenticated caller.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct WhoAmI {
     /// Name recorded in the audit log; `host` for the node's own host.
     pub name: String,
@@ -17,12 +18,13 @@ pub struct WhoAmI {
     #[schema(value_type = Vec<String>)]
     pub roles: Vec<Role>,
     /// The caller's tenant.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "default")]
     pub tenant: TenantId,
     /// Site scope; null for all sites.
-    pub sites: Option<Vec<String>>,
+    #[schema(value_type = Option<Vec<String>>)]
+    pub sites: Option<Vec<SiteId>>,
     /// Token expiry time; null if there is none.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub until: Option<Time>,
     /// The operations that the roles and scope allow, such as `GET /api/v1/sites`.
     pub operations: Vec<String>,
@@ -37,35 +39,36 @@ pub struct WhoAmI {
 }
 
 /// Metadata of an API token, without the secret.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Credential)]
 pub struct CredentialView {
     /// Credential ID.
     #[schema(example = "crd_5feceb66ffc86f38")]
     pub id: String,
     /// Token status: `active`, `expired` or `revoked`.
-    pub state: &'static str,
+    #[schema(value_type = String, example = "active")]
+    pub state: CredentialState,
     /// Name of the token holder.
     pub name: String,
     /// RBAC role.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "viewer")]
     pub role: Role,
     /// Tenant that the token can access.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "default")]
     pub tenant: TenantId,
     /// Site scope; empty for all sites.
     #[schema(value_type = Vec<String>)]
     pub sites: Vec<SiteId>,
     /// Expiry time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub until: Time,
     /// Time of last use, accurate to one hour.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub used_at: Option<Time>,
     /// User who created the token.
     pub by: String,
     /// Creation time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
 }
 
@@ -92,7 +95,7 @@ pub struct NewCredential {
 }
 
 /// A new API token with its secret.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 pub struct CredentialCreated {
     /// Secret token, shown once and not stored.
     pub token: String,
@@ -101,4 +104,8 @@ pub struct CredentialCreated {
     pub client_mark: Option<String>,
     #[serde(flatten)]
     pub credential: CredentialView,
+}
+
+wardmesh_common::closed_set! {
+    pub enum CredentialState { Active = "active", Expired = "expired", Revoked = "revoked" }
 }

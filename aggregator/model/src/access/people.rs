@@ -1,11 +1,14 @@
 //! People, their invitations and their successors.
 
 use serde::{Deserialize, Serialize};
-use wardmesh_domain::state::resources::credentials::Role;
+use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::Roles;
 use crate::members::Time;
+use crate::sets::Role;
+use crate::sets::SignInMethod;
 
 /// A person to invite.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -64,18 +67,19 @@ pub struct JoinedAccount {
 }
 
 /// A person or team that can own work.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 pub struct Owner {
     /// The value for `owner` and `assignee`.
     pub id: String,
     /// The name to show.
     pub name: String,
     /// `person` or `team`.
-    pub kind: &'static str,
+    #[schema(value_type = String, example = "person")]
+    pub kind: OwnerKind,
 }
 
 /// A link that sets a password and a second factor. It works once, and is shown once.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 #[schema(as = Invitation)]
 pub struct InvitationView {
     /// The whole link. It starts with `http.public_url`, or else with the address at which the node was asked.
@@ -83,28 +87,29 @@ pub struct InvitationView {
     /// Its path and query.
     pub path: String,
     /// Expiry time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub until: Time,
     /// One sentence for each further effect.
     pub notes: Vec<String>,
 }
 
 /// A token for which a person is responsible.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct PersonToken {
     /// Credential ID. A group's token starts with `grp_`.
     pub id: String,
     /// The name of the token, or of the device group.
     pub name: String,
     /// `personal` and `admin` tokens end with the person's access; `service` and `group` tokens outlast it.
-    pub kind: &'static str,
+    #[schema(value_type = String, example = "personal")]
+    pub kind: TokenKind,
     /// Expiry time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub until: Time,
 }
 
 /// A person with their tokens and open work.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct PersonDetail {
     #[serde(flatten)]
     pub person: PersonView,
@@ -121,7 +126,7 @@ pub struct PersonDetail {
 }
 
 /// A named person.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Person)]
 pub struct PersonView {
     /// The name in the audit log, which never changes: the address, or `oidc:` and the earliest name from single sign-on.
@@ -134,13 +139,16 @@ pub struct PersonView {
     #[schema(value_type = Vec<String>)]
     pub roles: Vec<Role>,
     /// Site scope; null for all sites.
-    pub sites: Option<Vec<String>>,
+    #[schema(value_type = Option<Vec<String>>)]
+    pub sites: Option<Vec<SiteId>>,
     /// Teams.
     pub teams: Vec<String>,
     /// `password` or `oidc`.
-    pub method: &'static str,
+    #[schema(value_type = String, example = "password")]
+    pub method: SignInMethod,
     /// `active`, `invited`, `disabled`, `joined`, or `needs-enrolment` if the link has expired or this node's account key differs.
-    pub state: &'static str,
+    #[schema(value_type = String, example = "active")]
+    pub state: PersonState,
     /// The administrator who issued the account.
     pub issuer: Option<String>,
     /// Unused recovery codes; null without a local account.
@@ -148,10 +156,10 @@ pub struct PersonView {
     /// The names of the valid service, admin and group tokens that this person made or took over.
     pub issued_tokens: Vec<String>,
     /// The time at which the issuer's link was used; null before 0.5.0.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub issued_at: Option<Time>,
     /// The time of the latest sign-in; null if there was none since 0.5.0.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub last_sign_in: Option<Time>,
     /// Whether the local account has one, or the latest single sign-on proved one; null if that is not known.
     pub second_factor: Option<bool>,
@@ -159,4 +167,21 @@ pub struct PersonView {
     pub live_tokens: usize,
     /// The ID of the person to whom this account from single sign-on was joined.
     pub joined_to: Option<String>,
+}
+
+wardmesh_common::closed_set! {
+    pub enum OwnerKind { Person = "person", Team = "team" }
+    pub enum TokenKind {
+        Personal = "personal",
+        Admin = "admin",
+        Service = "service",
+        Group = "group",
+    }
+    pub enum PersonState {
+        Active = "active",
+        Invited = "invited",
+        NeedsEnrolment = "needs-enrolment",
+        Disabled = "disabled",
+        Joined = "joined",
+    }
 }

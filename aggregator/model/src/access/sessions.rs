@@ -1,13 +1,15 @@
 //! Open sessions of the console.
 
-use serde::Serialize;
-use wardmesh_domain::state::resources::credentials::Role;
+use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
 use crate::members::Time;
+use crate::sets::Role;
+use crate::sets::SignInMethod;
 
 /// A sign-in to the console.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 pub struct ConsoleSession {
     /// Session ID.
     #[schema(example = "ses_5feceb66ffc86f38")]
@@ -15,16 +17,18 @@ pub struct ConsoleSession {
     /// Name of the user.
     pub name: String,
     /// Sign-in method: `password`, `oidc` or `token`.
-    pub method: &'static str,
+    #[schema(value_type = String, example = "password")]
+    pub method: SignInMethod,
     /// RBAC roles.
     #[schema(value_type = Vec<String>)]
     pub roles: Vec<Role>,
     /// Site scope; null for all sites.
-    pub sites: Option<Vec<String>>,
+    #[schema(value_type = Option<Vec<String>>)]
+    pub sites: Option<Vec<SiteId>>,
     /// Sign-in time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// Expiry time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub until: Time,
 }

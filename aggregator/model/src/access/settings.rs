@@ -1,11 +1,11 @@
 //! How people sign in, and what should change about it.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 
 /// Access control at the node serving the request.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = AccessSettings)]
 pub struct AccessView {
     /// Whether the node has the key for local accounts.
@@ -29,10 +29,10 @@ pub struct AccessView {
 }
 
 /// A stricter setting that is off.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct Recommendation {
     /// The configuration key or flag.
-    pub setting: &'static str,
+    pub setting: String,
     /// What is possible without it.
     pub risk: String,
 }

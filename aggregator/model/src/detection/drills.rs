@@ -2,11 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;
-use wardmesh_detection::drills::Rating;
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::Exercises;
 use crate::members::Time;
+use crate::sets::ChoiceRating;
 
 /// A drill to start.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -30,14 +31,14 @@ pub struct NewDrillAnswer {
 }
 
 /// An exercise that staff can run.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DrillExercise {
     /// Exercise name.
-    pub name: &'static str,
+    pub name: String,
     /// Heading.
-    pub title: &'static str,
+    pub title: String,
     /// The scenario.
-    pub summary: &'static str,
+    pub summary: String,
     /// Number of decisions.
     pub steps: usize,
     /// Suggested time for all decisions.
@@ -45,14 +46,14 @@ pub struct DrillExercise {
 }
 
 /// One participant's run through an exercise.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DrillSummary {
     /// Drill ID.
     pub id: u64,
     /// Always true: nothing in this object is real.
     pub drill: bool,
     /// Exercise name.
-    pub exercise: &'static str,
+    pub exercise: String,
     /// Heading, starting with `[DRILL]`.
     pub title: String,
     /// The caller who started the drill.
@@ -61,7 +62,7 @@ pub struct DrillSummary {
     #[schema(value_type = Vec<String>)]
     pub sites: Vec<SiteId>,
     /// Start time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub started_at: Time,
     /// Number of steps.
     pub steps: usize,
@@ -72,7 +73,7 @@ pub struct DrillSummary {
 }
 
 /// The totals of a finished drill.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DrillResult {
     /// Time from the start to the last answer.
     pub seconds: u64,
@@ -85,14 +86,14 @@ pub struct DrillResult {
 }
 
 /// A drill with its current step or its debrief.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DrillDetail {
     #[serde(flatten)]
     pub summary: DrillSummary,
     /// Whether the caller is the participant.
     pub own: bool,
     /// The consequence of the latest choice.
-    pub outcome: Option<&'static str>,
+    pub outcome: Option<String>,
     /// The step to answer; null once the drill is finished.
     pub step: Option<DrillStep>,
     /// Null until the drill is finished.
@@ -100,18 +101,18 @@ pub struct DrillDetail {
 }
 
 /// A decision to make.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DrillStep {
     /// Step number, from 1.
     pub number: usize,
     /// Stage of the response, such as `Triage`.
-    pub phase: &'static str,
+    pub phase: String,
     /// The story so far.
-    pub situation: &'static str,
+    pub situation: String,
     /// Fictional findings and exposures.
     pub evidence: Vec<DrillEvidence>,
     /// The question.
-    pub question: &'static str,
+    pub question: String,
     /// Suggested time.
     pub target_seconds: u64,
     /// Possible actions.
@@ -119,29 +120,29 @@ pub struct DrillStep {
 }
 
 /// A fictional finding or exposure.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DrillEvidence {
     /// Severity.
-    pub severity: &'static str,
+    pub severity: String,
     /// Fictional site.
-    pub site: &'static str,
+    pub site: String,
     /// Heading, starting with `[DRILL]`.
     pub title: String,
     /// Details.
-    pub facts: &'static str,
+    pub facts: String,
 }
 
 /// A possible action.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DrillChoice {
     /// The letter to answer with.
     pub id: String,
     /// The action.
-    pub text: &'static str,
+    pub text: String,
 }
 
 /// The review of a finished drill.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DrillDebrief {
     /// The participant's decisions, in order.
     pub decisions: Vec<DrillDecision>,
@@ -152,14 +153,14 @@ pub struct DrillDebrief {
 }
 
 /// An answered step.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DrillDecision {
     /// Step number, from 1.
     pub number: usize,
     /// Stage of the response.
-    pub phase: &'static str,
+    pub phase: String,
     /// The question.
-    pub question: &'static str,
+    pub question: String,
     /// Time since the previous answer, or since the start.
     pub seconds: u64,
     /// Suggested time.
@@ -171,17 +172,17 @@ pub struct DrillDecision {
 }
 
 /// An action with its assessment.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DrillRatedChoice {
     /// Letter of the choice.
     pub id: String,
     /// The action.
-    pub text: &'static str,
+    pub text: String,
     /// `best`, `weak` (loses time or evidence) or `unsafe` (could harm a patient or help the attacker).
-    #[schema(value_type = String)]
-    pub rating: Rating,
+    #[schema(value_type = String, example = "best")]
+    pub rating: ChoiceRating,
     /// The consequence in the story.
-    pub outcome: &'static str,
+    pub outcome: String,
     /// The reason for the rating.
-    pub explanation: &'static str,
+    pub explanation: String,
 }

@@ -1,14 +1,14 @@
 //! The events that sensors report.
 
 use crate::members::Time;
-use std::collections::BTreeMap;
+use serde_json::{Map, Value};
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 
 /// An event reported by a sensor.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 #[schema(as = Event)]
 pub struct EventSchema {
     /// Event ID, derived from the log position and equal on all nodes.
@@ -26,7 +26,7 @@ pub struct EventSchema {
     /// Position within the batch.
     pub position: u32,
     /// Commit time of the batch, by the leader's clock.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub received_at: Time,
     /// Log index of the batch.
     pub index: u64,
@@ -44,13 +44,15 @@ pub struct EventSchema {
     /// The network service between the endpoints.
     pub service: Option<ServiceSchema>,
     /// Protocol attributes: each is a string, or an array of strings if repeated.
-    pub attributes: BTreeMap<String, ValuesSchema>,
+    #[schema(value_type = BTreeMap<String, ValuesSchema>)]
+    pub attributes: Map<String, Value>,
     /// Counters for the event's interval.
-    pub counters: BTreeMap<String, u64>,
+    #[schema(value_type = BTreeMap<String, u64>)]
+    pub counters: Map<String, Value>,
 }
 
 /// The endpoint that the event describes.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 #[schema(as = Party)]
 pub struct PartySchema {
     /// MAC address.
@@ -62,7 +64,7 @@ pub struct PartySchema {
 }
 
 /// The remote endpoint.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 #[schema(as = Peer)]
 pub struct PeerSchema {
     /// MAC address.
@@ -74,7 +76,7 @@ pub struct PeerSchema {
 }
 
 /// The network service between the endpoints.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 #[schema(as = Service)]
 pub struct ServiceSchema {
     /// Transport: `tcp`, `udp`, `icmp`, `link` or `ip-<number>`.

@@ -1,20 +1,23 @@
 //! Exceptions to detection.
 
 use serde::{Deserialize, Serialize};
-use wardmesh_common::id::DeviceId;
+use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::Rules;
 use crate::members::Time;
+use crate::sets::ExceptionKind;
 
 /// A reason why findings are not raised or not shown.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Exception)]
 pub struct ExceptionView {
     /// Exception ID.
     pub id: String,
     /// `suppression`, `expected`, `role` or `vendor`.
-    pub kind: &'static str,
+    #[schema(value_type = String, example = "suppression")]
+    pub kind: ExceptionKind,
     /// Names, addresses or prefixes of the acting hosts; empty for any.
     pub who: Vec<String>,
     /// A rule, a role or a vendor; null for every rule.
@@ -22,15 +25,17 @@ pub struct ExceptionView {
     /// Names, addresses, domains, services or classes of the targets; empty for any.
     pub targets: Vec<String>,
     /// Site ID; null for every site.
-    pub site: Option<String>,
-    /// Start time, if it is known.
     #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
+    /// Start time, if it is known.
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub from: Option<Time>,
     /// End time; null if it has none.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub until: Option<Time>,
     /// `scheduled`, `active` or `ended`.
-    pub status: &'static str,
+    #[schema(value_type = String, example = "scheduled")]
+    pub status: ExceptionStatus,
     /// The reason given.
     pub reason: String,
     /// The user or token that added it.
@@ -38,7 +43,7 @@ pub struct ExceptionView {
     /// Times that it applied, at most one for each minute of traffic. Counted from apply version 4.
     pub applied: u64,
     /// Event time at which it last applied.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub last_applied: Option<Time>,
     /// Number of findings that it hides now. The other kinds than `suppression` hide none.
     pub hidden: usize,
@@ -70,10 +75,11 @@ pub struct NewException {
     /// Reason for the audit log, at most 1,000 bytes.
     #[schema(example = "Switch maintenance")]
     pub reason: String,
-    /// Only `/suppressions` takes a device.
-    #[serde(skip)]
-    pub device: Option<DeviceId>,
     /// A finding's `subject`. With the rule `indicator-seen`, it needs no end.
     #[serde(default)]
     pub subject: Option<String>,
+}
+
+wardmesh_common::closed_set! {
+    pub enum ExceptionStatus { Scheduled = "scheduled", Active = "active", Ended = "ended" }
 }

@@ -4,12 +4,17 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{DeviceId, FindingId, SiteId};
-use wardmesh_domain::state::detection::finding_devices::Role;
-use wardmesh_domain::state::detection::findings::{EventRef, Severity, Status};
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::{FindingStatuses, Verdicts};
 use crate::members::{Change, Time, given};
+use crate::sets::DeviceRole;
+use crate::sets::EventRef;
+use crate::sets::FindingStatus;
+use crate::sets::FindingVerdict;
+use crate::sets::HostRole;
+use crate::sets::Severity;
 
 /// A finding update as a JSON merge patch (RFC 7396): omitted fields are unchanged and `null`
 /// clears the assignee or note.
@@ -31,7 +36,7 @@ pub struct FindingChange {
 }
 
 /// Counts of the findings that pass the filters.
-#[derive(Default, Serialize, ToSchema)]
+#[derive(Default, Deserialize, Serialize, ToSchema)]
 pub struct FindingCounts {
     /// Number of findings.
     pub total: u64,
@@ -46,29 +51,30 @@ pub struct FindingCounts {
 }
 
 /// A device of a finding.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct FindingDevice {
     #[serde(flatten)]
     pub host: FindingHost,
     /// `affected`, or `reached` by the finding's source.
-    #[schema(value_type = String)]
-    pub role: Role,
+    #[schema(value_type = String, example = "affected")]
+    pub role: DeviceRole,
     /// `acting` for the source of the finding or of one of its parts, `reached` for a target, or else `affected`.
-    pub part: &'static str,
+    #[schema(value_type = String, example = "acting")]
+    pub part: HostPart,
     /// Whether a reached device is known to have answered.
     pub answered: bool,
     /// The device's latest observation, such as a protocol and port.
     pub detail: Option<String>,
     /// Time of the device's first occurrence.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub first_seen: Time,
     /// Time of its latest occurrence.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_seen: Time,
 }
 
 /// A connection behind a finding.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct FindingConnection {
     /// Community ID, version 1 with seed 0.
     pub community_id: String,
@@ -77,14 +83,14 @@ pub struct FindingConnection {
     /// The server's address and port.
     pub server: String,
     /// Time of the first packet.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub start: Time,
     /// Link into the site's packet store.
     pub packet_link: Option<String>,
 }
 
 /// Only in the answer for one finding, and only for a finding with one source.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 pub struct FindingPackets {
     /// Community ID of the first connection.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -93,7 +99,7 @@ pub struct FindingPackets {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub packet_link: Option<String>,
     /// The first 10 connections that this node's event archive holds.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub connections: Vec<FindingConnection>,
 }
 
@@ -122,17 +128,18 @@ pub struct BulkTriage {
 }
 
 /// The result of a bulk triage.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct Triaged {
     /// Number of named findings that were updated.
     pub updated: usize,
 }
 
 /// A host that a finding names.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct FindingHost {
     /// Device ID; null for a host outside the inventory.
-    pub device: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub device: Option<DeviceId>,
     /// Name label, hostname or DICOM AE title.
     pub name: Option<String>,
     /// IP address.
@@ -149,21 +156,21 @@ pub struct FindingHost {
 }
 
 /// A finding raised by a detection rule.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Finding)]
 pub struct FindingView {
     /// Finding ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX")]
     pub id: FindingId,
     /// Detection rule. New evidence can change the rule, for example from `identity-moved` to
     /// `identity-concurrent`.
     pub rule: String,
     /// Severity: `informational`, `low`, `medium`, `high` or `critical`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "low")]
     pub severity: Severity,
     /// Triage status: `open`, `ack`, `in_progress`, `suppressed` or `resolved`.
-    #[schema(value_type = String)]
-    pub status: Status,
+    #[schema(value_type = String, example = "open")]
+    pub status: FindingStatus,
     /// ID of the suppression that hides the finding.
     pub suppression: Option<u64>,
     /// One-sentence summary.
@@ -209,16 +216,16 @@ pub struct FindingView {
     /// Number of occurrences, as defined by the rule.
     pub count: u64,
     /// Time of the earliest supporting event.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub first_seen: Time,
     /// Time of the latest supporting event.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_seen: Time,
     /// Time the finding was raised.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub raised_at: Time,
     /// Time the finding's content last changed.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub changed_at: Time,
     /// For a campaign or an incident, its findings; for other findings, their campaigns and incident.
     #[schema(value_type = Vec<String>)]
@@ -246,58 +253,69 @@ pub struct FindingView {
     /// User who last updated the finding; `host` for the node's own host.
     pub updated_by: Option<String>,
     /// Time of the last update by a user.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub updated_at: Option<Time>,
     /// When a person first changed its status.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub acknowledged_at: Option<Time>,
     /// When a person resolved it.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub resolved_at: Option<Time>,
     /// `true_positive`, `benign` or `false_positive`, while it is resolved.
-    pub verdict: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub verdict: Option<FindingVerdict>,
     /// The findings of an incident, in the order in which they began.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub timeline: Vec<IncidentStep>,
     /// The medical devices that depend on its hosts, as one sentence for each host.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub at_stake: Vec<String>,
     /// What to do about the acting hosts of an incident.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub advice: Vec<IncidentAdvice>,
     /// Whether its behaviour can be marked as expected.
     pub expectable: bool,
     /// The role, such as `scanner`, that would explain the finding if its source is yours. `/detection/hosts` grants it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub offered_role: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub offered_role: Option<HostRole>,
     /// In a list that is filtered by device, that device's part: `affected`, or reached by the source,
     /// and then `answered` or only `reached`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub involvement: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub involvement: Option<Involvement>,
+    /// In a list that is filtered by device, and only for a finding that is an alarm for that device.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub alarm: Option<Alarm>,
     #[serde(flatten)]
     pub packets: FindingPackets,
 }
 
 /// One finding of an incident.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct IncidentStep {
     /// Time at which the behaviour began.
-    pub at: String,
+    #[schema(value_type = String, format = DateTime)]
+    pub at: Time,
     /// Time of its latest event.
-    pub until: String,
+    #[schema(value_type = String, format = DateTime)]
+    pub until: Time,
     /// Finding ID.
-    pub finding: String,
+    #[schema(value_type = String, example = "fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX")]
+    pub finding: FindingId,
     /// Site ID.
     pub site: String,
     /// Detection rule.
     pub rule: String,
     /// Severity of the finding.
-    pub severity: String,
+    #[schema(value_type = String, example = "low")]
+    pub severity: Severity,
     /// Its triage status.
-    pub status: String,
+    #[schema(value_type = String, example = "open")]
+    pub status: FindingStatus,
     /// Its title.
     pub title: String,
     /// The step in one line, with the kinds and names of its hosts.
@@ -328,7 +346,7 @@ pub struct IncidentStep {
 }
 
 /// One piece of advice about an incident.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct IncidentAdvice {
     /// The acting host that it is about.
     pub host: Option<FindingHost>,
@@ -339,34 +357,48 @@ pub struct IncidentAdvice {
 }
 
 /// One finding of a campaign or an incident.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct FindingPart {
     /// Finding ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "fnd_01JGZ8K3M5N7P9Q1R3S5T7V9WX")]
     pub id: FindingId,
     /// Its title for people.
     pub display_title: String,
     /// Its severity.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "low")]
     pub severity: Severity,
     /// Its triage status.
-    #[schema(value_type = String)]
-    pub status: Status,
+    #[schema(value_type = String, example = "open")]
+    pub status: FindingStatus,
     /// Time at which its behaviour began.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
 }
 
 /// A triage note.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct FindingNote {
     /// Position in the thread, from 1.
     pub number: u64,
     /// Time the note was added.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// Author.
     pub by: String,
     /// The note.
     pub text: String,
+}
+
+/// What an incident, or a finding from `high` on, means for one of its devices.
+#[derive(Clone, Copy, Debug, Deserialize, Serialize, ToSchema)]
+pub struct Alarm {
+    /// Of a device's open findings, the one with the greatest rank is the gravest.
+    pub rank: u8,
+    /// Whether the incident advises to disconnect it. This prevails over `/impact`, which counts an intruder's connections.
+    pub disconnect: bool,
+}
+
+wardmesh_common::closed_set! {
+    pub enum HostPart { Acting = "acting", Reached = "reached", Affected = "affected" }
+    pub enum Involvement { Affected = "affected", Answered = "answered", Reached = "reached" }
 }

@@ -1,13 +1,16 @@
 //! Response guides and cards for staff.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::Audiences;
+use crate::sets::GuideTopic;
 use crate::system::contacts::SiteContact;
 
 /// The response guide for a detection rule.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Guide)]
 pub struct GuideView {
     /// Rule name, as in a finding's `rule` field.
@@ -39,12 +42,13 @@ pub struct GuideView {
 }
 
 /// The subject of a response guide.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct GuideSummary {
     /// Rule name, as in a finding's `rule` field.
     pub rule: String,
     /// `attack`, `device` or `platform`. Platform guides have no cards.
-    pub topic: &'static str,
+    #[schema(value_type = String, example = "attack")]
+    pub topic: GuideTopic,
     /// Heading.
     pub title: String,
     /// The finding in plain language.
@@ -54,11 +58,11 @@ pub struct GuideSummary {
 }
 
 /// The short version of a guide for one staff group.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct GuideCard {
     /// Staff group.
     #[schema(inline, value_type = Audiences)]
-    pub audience: &'static str,
+    pub audience: String,
     /// First steps, in order.
     pub steps: Vec<String>,
     /// The mistake to avoid.
@@ -66,14 +70,15 @@ pub struct GuideCard {
 }
 
 /// A guide's cards with a site's contacts.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct GuideCards {
     #[serde(flatten)]
     pub guide: GuideSummary,
     /// One card for each selected staff group.
     pub cards: Vec<GuideCard>,
     /// The requested site, or the caller's only site.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// That site's contacts.
     pub contacts: Vec<SiteContact>,
 }

@@ -3,11 +3,13 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use wardmesh_common::id::{DeviceId, SiteId};
-use wardmesh_domain::state::detection::findings::EventRef;
-use wardmesh_domain::state::sensing::periods::Cause;
 
 use crate::ToSchema;
 use crate::members::Time;
+use crate::sets::Cause;
+use crate::sets::EventRef;
+use crate::sets::HuntState;
+use crate::sets::IndicatorKind;
 
 /// A hunt query.
 #[derive(Debug, Default, Deserialize, ToSchema)]
@@ -46,14 +48,15 @@ pub struct NewHunt {
 }
 
 /// A search of stored events for indicators of compromise (IOCs).
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Hunt)]
 pub struct HuntView {
     /// Hunt ID.
     pub id: u64,
     /// Hunt status: `running`, `watching`, `done`, or `lost` if the node that searched the archive
     /// stopped. Start a lost hunt again.
-    pub state: &'static str,
+    #[schema(value_type = String, example = "running")]
+    pub state: HuntState,
     /// The first 1,024 indicators searched for.
     pub indicators: Vec<String>,
     /// Number of indicators searched for.
@@ -64,10 +67,10 @@ pub struct HuntView {
     /// Whether hits raise no findings.
     pub lookup: bool,
     /// End of the watch; null if new traffic is not matched.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub expires: Option<Time>,
     /// Start of the requested time range.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub since: Option<Time>,
     /// Periods that could not be searched, because their events are deleted, unrecorded or unavailable, or a site had no data.
     /// Complete once the hunt is no longer `running`.
@@ -92,12 +95,12 @@ pub struct HuntView {
     /// User who started the hunt.
     pub by: String,
     /// Start time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
 }
 
 /// The entries of a list that are not searched for as written.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct IndicatorRemarks {
     /// Number of entries that were left out.
     pub skipped_count: usize,
@@ -110,7 +113,7 @@ pub struct IndicatorRemarks {
 }
 
 /// A period that a hunt could not search.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct UnsearchedPeriod {
     /// The site that had no data; null for a period of all sites.
     #[schema(value_type = Option<String>)]
@@ -119,31 +122,32 @@ pub struct UnsearchedPeriod {
     #[schema(value_type = Option<String>)]
     pub cause: Option<Cause>,
     /// Start; null for all earlier time.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub from: Option<Time>,
     /// End.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub until: Time,
 }
 
 /// The matches of one indicator at one site.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Hit)]
 pub struct HitView {
     /// Matched indicator.
     pub indicator: String,
     /// Indicator type: `address`, `network`, `domain`, `client` (JA4) or `certificate`.
-    pub kind: &'static str,
+    #[schema(value_type = String, example = "address")]
+    pub kind: IndicatorKind,
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Number of matching events.
     pub count: u64,
     /// Time of the earliest matching event.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub first_seen: Time,
     /// Time of the latest matching event.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_seen: Time,
     /// IDs of up to 256 matching devices.
     #[schema(value_type = Vec<String>)]
@@ -156,6 +160,6 @@ pub struct HitView {
     /// Names or addresses of the first three devices. Devices that only got a DNS answer are named only if there is no other.
     pub device_names: Vec<String>,
     /// ID of the first matching event in commit order.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "evt_412-0-17")]
     pub evidence: EventRef,
 }

@@ -3,38 +3,41 @@
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;
 use wardmesh_common::net::Transport;
-use wardmesh_detection::remote_access::Verdict;
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::RemoteTools;
+use crate::inventory::flows::FlowDirection;
 use crate::inventory::flows::HostView;
 use crate::members::Time;
+use crate::sets::SessionVerdict;
 
 /// Connections of one tool between two hosts, with no silence longer than five minutes.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = RemoteSession)]
 pub struct SessionView {
     /// The site that saw the session.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// The remote end: the client, or the relay or server that the device connected to.
     pub source: HostView,
     /// The medical device.
     pub device: HostView,
     /// `inbound` if `source` opened the session, otherwise `outbound`.
-    pub direction: &'static str,
+    #[schema(value_type = String, example = "inbound")]
+    pub direction: FlowDirection,
     /// `rdp`, `vnc`, `ssh`, `telnet`, `teamviewer`, `anydesk` or `vpn`.
-    pub tool: &'static str,
+    pub tool: String,
     /// Transport protocol.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "tcp")]
     pub transport: Transport,
     /// Server port.
     pub port: Option<u16>,
     /// Time of the first packet.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub start: Time,
     /// Time of the last packet so far.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub end: Time,
     /// Bytes in both directions.
     pub bytes: u64,
@@ -42,14 +45,14 @@ pub struct SessionView {
     pub bytes_sent: u64,
     /// `approved`, `outside-window`, `unapproved`, or `unreviewed` for an inside source at a site
     /// without vendors.
-    #[schema(value_type = String)]
-    pub status: Verdict,
+    #[schema(value_type = String, example = "approved")]
+    pub status: SessionVerdict,
     /// The vendor whose sources include the remote end.
     pub vendor: Option<String>,
 }
 
 /// The terms of a vendor's remote access. An empty list allows any value.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = RemoteVendor)]
 pub struct VendorView {
     /// Vendor name, in lower case.
@@ -70,7 +73,7 @@ pub struct VendorView {
     /// The caller who set these terms.
     pub approved_by: String,
     /// Time when they were set.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub approved_at: Time,
 }
 

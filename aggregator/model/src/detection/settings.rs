@@ -2,10 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::detection::settings::HostRole;
 
 use crate::ToSchema;
 use crate::members::Time;
+use crate::sets::BehaviourState;
+use crate::sets::HostRole;
 
 /// A learning period.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -39,15 +40,16 @@ pub struct HostAuthorisation {
 }
 
 /// An authorised host.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = AuthorisedHost)]
 pub struct HostView {
     /// Site ID; `null` for every site.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// Prefix in CIDR notation.
     pub address: String,
     /// The job that the host may do.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "scanner")]
     pub role: HostRole,
     /// The user or token that authorised it.
     pub by: String,
@@ -56,19 +58,20 @@ pub struct HostView {
 }
 
 /// Whether one behaviour can be detected at one site.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 pub struct BehaviourCoverage {
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// The behaviour.
-    pub behaviour: &'static str,
+    pub behaviour: String,
     /// The rule of its findings; empty for what no rule can see.
-    pub rule: &'static str,
+    pub rule: String,
     /// Its ATT&CK tactics; empty for incidents.
-    pub tactic: &'static str,
+    pub tactic: String,
     /// `watched`, `learning` or `not_visible`.
-    pub state: &'static str,
+    #[schema(value_type = String, example = "watched")]
+    pub state: BehaviourState,
     /// Why it is not watched, or where it is.
     pub reason: String,
 }
@@ -88,7 +91,7 @@ pub struct ExpectedBehaviour {
     /// ID of the decision, which all targets of one finding share.
     pub id: u64,
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Detection rule.
     pub rule: String,
@@ -105,7 +108,7 @@ pub struct ExpectedBehaviour {
     /// The reason given.
     pub reason: String,
     /// Time of the decision.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
 }
 

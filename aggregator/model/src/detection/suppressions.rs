@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{DeviceId, SiteId};
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::Rules;
 use crate::members::Time;
 
@@ -53,10 +54,10 @@ pub struct SuppressionView {
     pub target: Option<String>,
     /// Start time, if one was given.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub from: Option<Time>,
     /// Expiry time. Expired suppressions remain listed.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub until: Time,
     /// Whether the suppression is in effect.
     pub active: bool,
@@ -65,14 +66,14 @@ pub struct SuppressionView {
     /// User who made the change.
     pub by: String,
     /// Creation time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// Number of findings currently suppressed.
     pub hidden: usize,
 }
 
 /// The findings that a suppression would hide.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct Preview {
     /// Number of matching findings.
     pub hidden: usize,

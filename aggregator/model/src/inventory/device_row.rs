@@ -3,21 +3,22 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use serde::Serialize;
-use wardmesh_common::closed_set;
+use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::net::MacAddress;
-use wardmesh_domain::state::inventory::evidence::Criticality;
-use wardmesh_domain::state::resources::weights::Factor;
-use wardmesh_inventory::uses::Use;
-use wardmesh_vulnerabilities::exposures::Urgency;
 
 use crate::ToSchema;
 use crate::inventory::units::ServiceState;
-use crate::members::{Time, displayed_all};
+use crate::members::Time;
+use crate::sets::Criticality;
+use crate::sets::Factor;
+use crate::sets::RiskLevel;
+use crate::sets::Urgency;
+use crate::sets::Use;
+use std::borrow::Cow;
 
 /// A device summary; get the device for full details. Unknown values are null or empty.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DeviceRow<'a> {
     /// Device ID. It starts with `asset_` if `seen` is false.
     pub id: String,
@@ -28,54 +29,52 @@ pub struct DeviceRow<'a> {
     #[serde(flatten)]
     pub sharing: AddressSharing,
     /// Device class.
-    pub class: Option<&'a str>,
+    pub class: Option<Cow<'a, str>>,
     /// Manufacturer.
-    pub vendor: Option<&'a str>,
+    pub vendor: Option<Cow<'a, str>>,
     /// Model name.
-    pub model: Option<&'a str>,
+    pub model: Option<Cow<'a, str>>,
     /// Category: `medical`, `it`, `network`, `building` or `personal`.
-    pub category: Option<&'a str>,
+    pub category: Option<Cow<'a, str>>,
     /// Operating system.
-    pub os: Option<&'a str>,
+    pub os: Option<Cow<'a, str>>,
     /// Firmware version.
-    pub firmware: Option<&'a str>,
+    pub firmware: Option<Cow<'a, str>>,
     /// Serial number.
-    pub serial: Option<&'a str>,
+    pub serial: Option<Cow<'a, str>>,
     /// Hospital asset tag, if assigned.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub asset_tag: Option<&'a str>,
+    pub asset_tag: Option<Cow<'a, str>>,
     /// Display name, if assigned.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub name: Option<&'a str>,
+    pub name: Option<Cow<'a, str>>,
     /// The most readable identifier: the assigned name, a host name, an AE title, the asset tag, the serial number,
     /// an HL7 unit's name or an address.
     pub display_name: String,
     /// Physical location, if assigned.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub location: Option<&'a str>,
+    pub location: Option<Cow<'a, str>>,
     /// Criticality, if assigned.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub criticality: Option<&'a str>,
+    pub criticality: Option<Cow<'a, str>>,
     /// Lifecycle stage, if assigned.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub lifecycle: Option<&'a str>,
+    pub lifecycle: Option<Cow<'a, str>>,
     /// Sites where the device was seen, in discovery order.
-    pub sites: Vec<&'a str>,
+    pub sites: Vec<Cow<'a, str>>,
     /// MAC addresses.
-    #[serde(serialize_with = "displayed_all")]
     #[schema(value_type = Vec<String>)]
     pub macs: Vec<MacAddress>,
     /// Observed IP addresses, most recent first.
-    #[serde(serialize_with = "displayed_all")]
     #[schema(value_type = Vec<String>)]
     pub ips: Vec<IpAddr>,
     /// Hostnames.
-    pub hostnames: Vec<&'a str>,
+    pub hostnames: Vec<Cow<'a, str>>,
     /// DICOM application entity (AE) titles.
-    pub ae_titles: Vec<&'a str>,
+    pub ae_titles: Vec<Cow<'a, str>>,
     /// HL7 equipment identifier, if that is the device's identity.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub unit_id: Option<&'a str>,
+    pub unit_id: Option<Cow<'a, str>>,
     /// Whether sites, addresses or names were truncated in this summary.
     pub more: bool,
     /// Whether the device forwards the packets of other hosts.
@@ -87,12 +86,12 @@ pub struct DeviceRow<'a> {
     pub network: Option<String>,
     /// Zone of that network, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub zone: Option<&'a str>,
+    pub zone: Option<Cow<'a, str>>,
     /// Time of the earliest event at any site; null if `seen` is false.
-    #[schema(value_type = Option<String>, required)]
+    #[schema(value_type = Option<String>, format = DateTime, required)]
     pub first_seen: Option<Time>,
     /// Time of the latest event; null if `seen` is false.
-    #[schema(value_type = Option<String>, required)]
+    #[schema(value_type = Option<String>, format = DateTime, required)]
     pub last_seen: Option<Time>,
     /// Number of events, deduplicated across sensors.
     pub events: u64,
@@ -102,21 +101,21 @@ pub struct DeviceRow<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attachment: Option<AttachmentView>,
     /// Tags.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub tags: Vec<&'a str>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tags: Vec<Cow<'a, str>>,
     /// Values of custom fields.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub fields: BTreeMap<&'a str, &'a str>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub fields: BTreeMap<Cow<'a, str>, Cow<'a, str>>,
 }
 
 /// Where a device is plugged in or associated.
-#[derive(Debug, Hash, Serialize, ToSchema)]
+#[derive(Debug, PartialEq, Eq, Hash, Deserialize, Serialize, ToSchema)]
 #[schema(as = Attachment)]
 pub struct AttachmentView {
     /// The place in words.
     pub summary: String,
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Name of the switch or wireless controller, or else its address.
     pub switch: String,
@@ -138,17 +137,17 @@ pub struct AttachmentView {
     /// `radius`, `snmp`, `import`, `lldp`, `cdp` or `dhcp`. A DHCP relay may name its own interface instead of the port.
     pub source: String,
     /// Time of the first report.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub first_seen: Time,
     /// Time of the latest report.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_seen: Time,
     /// Whether the device has left, its session has stopped, or the switch no longer lists it.
     pub ended: bool,
 }
 
 /// A device's values that follow from several sources. Each equals its field in `/lists/devices`.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct InEffect {
     /// By its label, or else by its class; null if neither tells.
     pub life_support: Option<bool>,
@@ -156,20 +155,22 @@ pub struct InEffect {
     #[schema(value_type = Option<String>)]
     pub criticality: Option<Criticality>,
     /// `planned`, `in-service`, `leaving`, `out-of-service` or `retired`.
-    pub state: &'static str,
+    #[schema(value_type = String, example = "planned")]
+    pub state: EquipmentState,
     /// `now`, `soon` or `routine`: that of its most urgent action against a vulnerability; null if it has none.
     #[schema(value_type = Option<String>)]
     pub urgency: Option<Urgency>,
 }
 
 /// A device's risk score and its reasons.
-#[derive(Debug, Hash, Serialize, ToSchema)]
+#[derive(Debug, Hash, Deserialize, Serialize, ToSchema)]
 #[schema(as = Risk)]
 pub struct RiskView {
     /// Score from 0 to 100.
     pub score: u8,
     /// `none` (0), `low`, `medium` (from 20), `high` (from 40) or `critical` (from 70).
-    pub level: &'static str,
+    #[schema(value_type = String, example = "none")]
+    pub level: RiskLevel,
     /// One reason for each contributing factor. Their points add up to the score.
     pub reasons: Vec<RiskReason>,
     /// The day by which the operating system lost support, if it has.
@@ -180,21 +181,21 @@ pub struct RiskView {
     pub support_ends: Option<String>,
     /// How far the device was checked for vulnerabilities: `checked`, `partly_checked` or
     /// `not_checked`. A low score clears only a checked device.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "checked")]
     pub assessment: Assessment,
     /// Why it was not fully checked.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub assessment_reason: Option<&'static str>,
+    pub assessment_reason: Option<Cow<'static, str>>,
     /// Versions on which the device and a label or the CMMS disagree.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub conflicts: Vec<String>,
 }
 
 /// One factor's part in a risk score.
-#[derive(Debug, Hash, Serialize, ToSchema)]
+#[derive(Debug, Hash, Deserialize, Serialize, ToSchema)]
 pub struct RiskReason {
     /// `exposures`, `findings`, `end_of_life`, `services`, `internet`, `criticality` or `mitigations`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "exposures")]
     pub factor: Factor,
     /// Points added; negative for mitigations.
     pub points: i16,
@@ -210,14 +211,14 @@ pub struct RiskReason {
 }
 
 /// The sharing of a device's address.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct AddressSharing {
     /// Use of the address: `single`, `relay`, `pool` or `service`.
     #[serde(rename = "use")]
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "single")]
     pub kind: Use,
     /// Present and true while that use is only suspected.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub use_suspected: bool,
     /// IDs of the relays, or a service's machines, through which the device is reached.
     #[schema(value_type = Vec<String>)]
@@ -230,6 +231,17 @@ impl Default for AddressSharing {
     }
 }
 
-closed_set! {
-    pub enum Assessment { Checked = "checked", PartlyChecked = "partly_checked", NotChecked = "not_checked" }
+wardmesh_common::closed_set! {
+    pub enum EquipmentState {
+        Planned = "planned",
+        InService = "in-service",
+        Leaving = "leaving",
+        OutOfService = "out-of-service",
+        Retired = "retired",
+    }
+    pub enum Assessment {
+        Checked = "checked",
+        PartlyChecked = "partly_checked",
+        NotChecked = "not_checked",
+    }
 }

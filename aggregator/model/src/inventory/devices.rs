@@ -2,18 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{DeviceId, SensorId, SiteId};
 use wardmesh_common::net::Transport;
-use wardmesh_domain::state::detection::findings::EventRef;
-use wardmesh_domain::state::inventory::evidence::Field;
-use wardmesh_domain::state::inventory::profile::Category;
 
 use crate::ToSchema;
 use crate::inventory::device_row::{AddressSharing, InEffect, RiskView};
 use crate::inventory::devices::annotations::SurroundingsView;
 use crate::inventory::units::ServiceState;
 use crate::members::Time;
+use crate::sets::Category;
+use crate::sets::EventRef;
+use crate::sets::EvidenceField;
+use crate::sets::IdentityBasis;
 
 pub mod annotations;
 pub mod assembly;
@@ -30,7 +31,7 @@ pub mod reconciliation;
 pub mod removal;
 
 /// A device. Unknown values are null or empty.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Device)]
 pub struct DeviceView {
     /// Device ID. It starts with `asset_` if `seen` is false.
@@ -56,7 +57,7 @@ pub struct DeviceView {
     /// Firmware version.
     pub firmware: Option<String>,
     /// Confidence, from 0 to 1,000, of each known `class`, `vendor`, `model`, `os`, `firmware` and `serial`.
-    pub confidence: BTreeMap<&'static str, u16>,
+    pub confidence: BTreeMap<String, u16>,
     /// Display name.
     pub name: Option<String>,
     /// The most readable identifier: the assigned name, a host name, an AE title, the asset tag, the serial number,
@@ -78,7 +79,8 @@ pub struct DeviceView {
     pub lifecycle: String,
     /// Basis of the device's identity: `mac`, `local-mac` (within a site), `address` (an IP
     /// address within a site), `equipment` (reported by another device) or `listed`.
-    pub identity: &'static str,
+    #[schema(value_type = String, example = "mac")]
+    pub identity: IdentityBasis,
     /// Sites where the device was seen, in discovery order.
     #[schema(value_type = Vec<String>)]
     pub sites: Vec<SiteId>,
@@ -100,7 +102,7 @@ pub struct DeviceView {
     /// Whether this is a host outside the tenant's networks, which counts in no total.
     pub external: bool,
     /// Time of the earliest event at any site.
-    #[schema(value_type = Option<String>, required)]
+    #[schema(value_type = Option<String>, format = DateTime, required)]
     pub first_seen: Option<Time>,
     /// The site of the earliest event.
     #[schema(value_type = Option<String>, required)]
@@ -109,10 +111,10 @@ pub struct DeviceView {
     #[schema(value_type = Option<String>, required)]
     pub first_sensor: Option<SensorId>,
     /// Time of the latest event.
-    #[schema(value_type = Option<String>, required)]
+    #[schema(value_type = Option<String>, format = DateTime, required)]
     pub last_seen: Option<Time>,
     /// Time the device was added to the inventory.
-    #[schema(value_type = Option<String>, required)]
+    #[schema(value_type = Option<String>, format = DateTime, required)]
     pub known_at: Option<Time>,
     /// Whether timestamps may be wrong because a sensor's clock was ahead.
     pub time_suspect: bool,
@@ -129,7 +131,7 @@ pub struct DeviceView {
 }
 
 /// A device with its addresses, site presence and services.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DeviceDetail {
     #[serde(flatten)]
     pub device: DeviceView,
@@ -153,13 +155,17 @@ pub struct DeviceDetail {
     /// Number of sites dropped to make room for more recent ones; 0 for a site-scoped caller.
     pub sites_dropped: u32,
     /// Claims that contradict the record and have not lasted. A claim for `mac` is another system that used the address.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub conflicts: Vec<EvidenceView>,
     /// For a device without firmware: the versions of its model's listed units that have no device, in words.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub firmware_note: Option<String>,
     /// The values that lists and pages show.
     pub in_effect: InEffect,
+    /// `medical`, or `possible` for an unidentified host in a clinical network. Absent otherwise, and from lists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub patient_care: Option<PatientCare>,
     /// Risk score and its reasons.
     pub risk: RiskView,
     #[serde(flatten)]
@@ -171,33 +177,33 @@ pub struct DeviceDetail {
 }
 
 /// An IP address of a device.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Address)]
 pub struct AddressView {
     /// IP address.
     pub ip: String,
     /// Time first seen.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub first_seen: Time,
     /// Time last seen.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_seen: Time,
     /// Whether the device claimed the address through ARP or NDP.
     pub on_link: bool,
 }
 
 /// A device's presence at one site.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Presence)]
 pub struct PresenceView {
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Time first seen at this site.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub first_seen: Time,
     /// Time last seen at this site.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_seen: Time,
     /// IDs of the sensors that observed the device.
     #[schema(value_type = Vec<String>)]
@@ -209,30 +215,30 @@ pub struct PresenceView {
     /// Presence intervals in chronological order.
     pub visits: Vec<VisitView>,
     /// ID of the earliest event at this site.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "evt_412-0-17")]
     pub evidence: EventRef,
 }
 
 /// A presence interval, with inclusive bounds.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Visit)]
 pub struct VisitView {
     /// Time first seen.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub from: Time,
     /// Time last seen.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub to: Time,
     /// Whether this interval combines several older visits with gaps between them.
     pub broken: bool,
 }
 
 /// A network service that a device used or provided.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = ServiceSeen)]
 pub struct ServiceView {
     /// Transport: `tcp`, `udp`, `icmp`, `link` or `ip-<number>`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "tcp")]
     pub transport: Transport,
     /// Server port.
     pub port: Option<u16>,
@@ -243,31 +249,31 @@ pub struct ServiceView {
     /// Whether the device is the server.
     pub serves: bool,
     /// Time first seen.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub first_seen: Time,
     /// Time last seen.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_seen: Time,
 }
 
 /// Evidence for one value of a device field.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Evidence)]
 pub struct EvidenceView {
     /// Device field, such as `class`, `vendor`, `model` or `hostname`.
-    #[schema(value_type = String)]
-    pub field: Field,
+    #[schema(value_type = String, example = "model")]
+    pub field: EvidenceField,
     /// Field value.
     pub value: String,
     /// Source attribute, such as `dicom.calling_ae`.
-    pub source: &'static str,
+    pub source: String,
     /// Weight, from 0 to 1,000.
     pub weight: u16,
     /// Time of the earliest supporting event.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub first_seen: Time,
     /// Time of the latest supporting event.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_seen: Time,
     /// Number of supporting events.
     pub sightings: u32,
@@ -275,6 +281,10 @@ pub struct EvidenceView {
     #[schema(value_type = Option<String>)]
     pub sensor: Option<SensorId>,
     /// The site of the earliest event.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
+}
+
+wardmesh_common::closed_set! {
+    pub enum PatientCare { Medical = "medical", Possible = "possible" }
 }

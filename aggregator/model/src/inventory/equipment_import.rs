@@ -1,14 +1,15 @@
 //! The result of importing an equipment list.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use wardmesh_common::id::DeviceId;
 
 use crate::ToSchema;
 use crate::members::is_zero;
+use crate::sets::RowStatus;
 use crate::tables::TableLayout;
 
 /// Result of a CMMS inventory import.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ImportView {
     /// Whether this was a dry run that changed nothing.
     pub dry_run: bool,
@@ -29,13 +30,10 @@ pub struct ImportView {
     /// Number of entries that already had these values.
     pub unchanged: usize,
     /// Number of rows whose tags or custom fields changed.
-    #[serde(skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "is_zero")]
     pub annotated: usize,
-    /// The names of the entries that a connector keeps although they are not in the file.
-    #[serde(skip)]
-    pub kept: Vec<String>,
     /// In a dry run: the import would stop without `allow_removals`.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub needs_allow_removals: bool,
     /// Number of entries that are not in the file and are removed from the list.
     pub removed: usize,
@@ -44,17 +42,17 @@ pub struct ImportView {
     #[serde(flatten)]
     pub layout: TableLayout,
     /// The most frequent statuses that are not among the usual ones, if there are any.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub statuses: Vec<UsageView>,
     /// The most frequent descriptions that suggest no class, if there are any.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub descriptions: Vec<UsageView>,
     /// Result for each row.
     pub rows: Vec<RowView>,
 }
 
 /// A status or description in a list, and its meaning.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = ListedText)]
 pub struct UsageView {
     /// The text in the file.
@@ -66,15 +64,16 @@ pub struct UsageView {
 }
 
 /// Import result for one row.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = ImportedRow)]
 pub struct RowView {
     /// Line in the file, counted from 1.
     pub line: u64,
     /// Result: `matched`, `unmatched` (no such device was observed) or `refused`.
-    pub status: &'static str,
+    #[schema(value_type = String, example = "matched")]
+    pub status: RowStatus,
     /// Identifier that matched: `serial`, `asset_tag`, `mac`, `hostname` or `ip`.
-    pub matched_by: Option<&'static str>,
+    pub matched_by: Option<String>,
     /// ID of the matched device.
     #[schema(value_type = Option<String>)]
     pub device: Option<DeviceId>,

@@ -1,13 +1,13 @@
 //! Traffic totals between hosts and groups.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{DeviceId, SiteId};
 
 use crate::ToSchema;
 use crate::members::Time;
 
 /// Totals over the span.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = TrafficTotals)]
 pub struct TotalsView {
     /// The ten busiest services, such as `dicom tcp/104`.
@@ -21,15 +21,15 @@ pub struct TotalsView {
     /// Bytes in both directions.
     pub bytes: u64,
     /// Time of the first packet.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub first_seen: Time,
     /// Time of the last packet.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_seen: Time,
 }
 
 /// The flows that one group opened to another.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = FlowMatrixCell)]
 pub struct CellView {
     /// The initiators' class, zone, VLAN or site; or `external` or `unknown`.
@@ -59,16 +59,17 @@ pub struct DependentView {
     #[serde(flatten)]
     pub host: HostView,
     /// The host's site, or the server's if the caller may not see that.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// `inbound` if the host connects to the server, `outbound` if only the server connects to it.
-    pub direction: &'static str,
+    #[schema(value_type = String, example = "inbound")]
+    pub direction: FlowDirection,
     #[serde(flatten)]
     pub totals: TotalsView,
 }
 
 /// The flows that one host opened to another.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = HostPair)]
 pub struct PairView {
     /// The host that opened the flows.
@@ -76,7 +77,7 @@ pub struct PairView {
     /// The host that it contacted.
     pub server: HostView,
     /// The site whose sensor saw them.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Whether any flow was answered.
     pub answered: bool,
@@ -85,7 +86,7 @@ pub struct PairView {
 }
 
 /// One end of a flow.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = FlowHost)]
 pub struct HostView {
     /// ID of the device that held the address at the time, if any.
@@ -102,17 +103,17 @@ pub struct HostView {
 }
 
 /// Traffic between a device and a peer over one service, for one hour or day.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = FlowSum)]
 pub struct FlowView {
     /// Start of the hour or day.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub from: Time,
     /// ID of the device that opened the flow, or that an external peer connected to.
     #[schema(value_type = Option<String>)]
     pub device: Option<DeviceId>,
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// IP address of the end that is not `device`.
     pub peer: Option<String>,
@@ -141,7 +142,8 @@ pub struct FlowView {
     /// The other end.
     pub remote: HostView,
     /// `outbound` if `local` opened the flow, otherwise `inbound`.
-    pub direction: &'static str,
+    #[schema(value_type = String, example = "inbound")]
+    pub direction: FlowDirection,
     /// Bytes that `local` sent.
     pub bytes_sent: u64,
     /// Bytes that `local` received.
@@ -149,12 +151,16 @@ pub struct FlowView {
     /// Whether the server answered. A TCP reset is no answer.
     pub answered: bool,
     /// Time of the first packet.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub first_seen: Time,
     /// Time of the last packet.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_seen: Time,
     /// Community ID of one of its connections. Null on a page of more than 200 totals, and if the
     /// event archive does not give one quickly.
     pub community_id: Option<String>,
+}
+
+wardmesh_common::closed_set! {
+    pub enum FlowDirection { Inbound = "inbound", Outbound = "outbound" }
 }

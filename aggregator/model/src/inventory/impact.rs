@@ -1,6 +1,6 @@
 //! The devices that an outage would affect.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use wardmesh_common::id::DeviceId;
 
 use crate::ToSchema;
@@ -9,7 +9,7 @@ use crate::members::Time;
 use crate::system::data_gaps::PeriodWithoutData;
 
 /// What an outage would interrupt.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct Impact {
     /// Name of the server, switch or access point.
     pub name: String,
@@ -17,19 +17,22 @@ pub struct Impact {
     #[schema(value_type = Option<String>)]
     pub device: Option<DeviceId>,
     /// Time of the outage.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// Its local hour of the week, such as `Tue 14:00`.
     pub hour: String,
     /// Time zone of `hour` and `quietest`.
     pub tz: String,
     /// Start of the history.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub since: Time,
     /// Medical devices that would lose it.
     pub medical_devices: usize,
     /// Those that support life.
     pub life_support: usize,
+    /// The first that applies: `life-support`, `medical`, `unidentified`, `unplaced`, `too-early`, `data-gaps` or `none`.
+    #[schema(value_type = String, example = "none")]
+    pub dependents: Dependents,
     /// Those that are usually in use at that hour.
     pub usually_in_use: f64,
     /// Those whose use at that hour is unknown.
@@ -49,11 +52,11 @@ pub struct Impact {
     /// What could not be checked.
     pub not_checked: Vec<String>,
     /// A warning to show with the answer.
-    pub caution: &'static str,
+    pub caution: String,
 }
 
 /// A medical device that would lose a server, switch or access point.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct Affected {
     #[serde(flatten)]
     pub device: NamedUnit,
@@ -64,7 +67,21 @@ pub struct Affected {
     /// Whether it supports life.
     pub life_support: bool,
     /// `attached`, `traffic`, or `reported` for a unit whose messages it sends on.
-    pub through: &'static str,
+    #[schema(value_type = String, example = "attached")]
+    pub through: Dependence,
     /// The share of observed weeks in which it was in use at that hour, from 0 to 1; null if it was observed too little.
     pub usually_in_use: Option<f64>,
+}
+
+wardmesh_common::closed_set! {
+    pub enum Dependents {
+        LifeSupport = "life-support",
+        Medical = "medical",
+        Unidentified = "unidentified",
+        Unplaced = "unplaced",
+        TooEarly = "too-early",
+        DataGaps = "data-gaps",
+        None = "none",
+    }
+    pub enum Dependence { Attached = "attached", Traffic = "traffic", Reported = "reported" }
 }

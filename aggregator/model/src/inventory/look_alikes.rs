@@ -6,7 +6,7 @@ use crate::ToSchema;
 use crate::members::Time;
 
 /// An answer about the hosts that share a service and a maker of network interfaces.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = LookAlikeAnswer)]
 pub struct AnswerView {
     /// Answer ID.
@@ -30,7 +30,7 @@ pub struct AnswerView {
     /// The author.
     pub by: String,
     /// Time of the answer.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
 }
 

@@ -4,21 +4,22 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{DeviceId, SiteId};
-use wardmesh_domain::documents::Use;
-use wardmesh_domain::state::inventory::homes::Basis;
-use wardmesh_inventory::uses::Standing;
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::AddressUses;
 use crate::members::{Change, Time, given};
+use crate::sets::HomeBasis;
+use crate::sets::Use;
+use crate::sets::UseStanding;
 use crate::tables::TableLayout;
 
 /// An IP network of a site.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Network)]
 pub struct NetworkView {
     /// ID of its home site.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Prefix in CIDR notation.
     pub prefix: String,
@@ -31,18 +32,21 @@ pub struct NetworkView {
     /// Whether its addresses mean the same hosts at every site.
     pub shared: bool,
     /// Origin: `configured`, or `learned` from traffic.
-    pub source: &'static str,
+    #[schema(value_type = String, example = "configured")]
+    pub source: NetworkSource,
     /// Other sites whose sensors see its hosts. What they see counts once, at its home.
+    #[serde(default)]
+    #[schema(required = true)]
     pub seen_at: Vec<String>,
     /// Why this site is its home: `listing`, or `connections` if it is the nearest of the sites
     /// that saw the same ones. Null if no other site sees it.
     #[schema(value_type = Option<String>)]
-    pub home_reason: Option<Basis>,
+    pub home_reason: Option<HomeBasis>,
     /// Whether the network is configured and no sensor has seen it for 24 hours; null while a
     /// change is being evaluated.
     pub blind_spot: Option<bool>,
     /// Time of the latest traffic from the network, to ten minutes.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub last_seen: Option<Time>,
 }
 
@@ -77,7 +81,7 @@ pub struct NewNetwork {
 }
 
 /// Result of a network import.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct NetworksImported {
     /// Whether this was a dry run that changed nothing.
     pub dry_run: bool,
@@ -107,7 +111,7 @@ pub struct AddressesImported {
 }
 
 /// An entry that was not imported.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct SkippedEntry {
     /// Line in the file, counted from 1.
     pub line: usize,
@@ -116,11 +120,11 @@ pub struct SkippedEntry {
 }
 
 /// A switch, router, wireless controller or access point that is polled or has a location.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Switch)]
 pub struct SwitchView {
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Its name, or else its address.
     pub name: String,
@@ -129,7 +133,7 @@ pub struct SwitchView {
     /// The ward or room that its devices inherit.
     pub location: Option<String>,
     /// Time of the latest poll.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub polled_at: Option<Time>,
     /// MAC addresses on its access ports or access points, at the latest successful poll.
     pub stations: Option<u32>,
@@ -150,7 +154,7 @@ pub struct NewSwitchLocation {
 }
 
 /// Result of an import of MAC address tables.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct PortsImported {
     /// Whether this was a dry run that changed nothing.
     pub dry_run: bool,
@@ -165,11 +169,11 @@ pub struct PortsImported {
 }
 
 /// A declared use, or an address that traffic shows to be shared.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = AddressUse)]
 pub struct UseView {
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// IP address, prefix or MAC address.
     pub address: String,
@@ -178,10 +182,10 @@ pub struct UseView {
     #[schema(inline, value_type = AddressUses)]
     pub kind: Use,
     /// Standing: `suspected`, `established` or `declared`.
-    #[schema(value_type = String)]
-    pub standing: Standing,
+    #[schema(value_type = String, example = "established")]
+    pub standing: UseStanding,
     /// Signs of this use.
-    pub evidence: Vec<&'static str>,
+    pub evidence: Vec<String>,
     /// ID of the device at the address; null for a declaration.
     #[schema(value_type = Option<String>)]
     pub device: Option<DeviceId>,
@@ -205,4 +209,8 @@ pub struct NewUse {
     /// Reason for the audit log, at most 1,000 bytes.
     #[serde(default)]
     pub reason: String,
+}
+
+wardmesh_common::closed_set! {
+    pub enum NetworkSource { Configured = "configured", Learned = "learned" }
 }

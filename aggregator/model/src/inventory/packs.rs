@@ -12,7 +12,7 @@ pub struct PackSummary {
     /// Pack name.
     pub name: String,
     /// `toml` or `recog`; null if the pack cannot be compiled.
-    pub format: Option<&'static str>,
+    pub format: Option<String>,
     /// Number of usable rules, products and fingerprints.
     pub rules: usize,
     /// Number of examples that passed.
@@ -32,7 +32,7 @@ pub struct PackView {
     /// User who imported the pack.
     pub by: String,
     /// Time of the import.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
 }
 
@@ -64,10 +64,10 @@ pub struct PackPreview {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Reclassification {
     /// Device ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "dev_01JGZ8K3M5N7P9Q1R3S5T7V9WX")]
     pub device: DeviceId,
     /// Attribute, such as `class` or `os`.
-    pub field: &'static str,
+    pub field: String,
     /// Current value.
     pub before: Option<String>,
     /// Value after the change.

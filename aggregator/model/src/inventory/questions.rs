@@ -1,23 +1,25 @@
 //! The questions that would identify the most devices.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use wardmesh_common::id::DeviceId;
+use wardmesh_common::id::{DeviceId, SiteId};
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::QuestionKinds;
 
 /// An open question about one or more like subjects.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = OpenQuestion)]
 pub struct QuestionView {
     /// Question ID. It changes with the subjects.
     pub id: String,
     /// Kind of question.
     #[schema(inline, value_type = QuestionKinds)]
-    pub kind: &'static str,
+    pub kind: QuestionKind,
     /// Site ID; null if the answer holds for all sites.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// The question about each subject.
     pub question: String,
     /// The first subjects' names, and the number of the rest.
@@ -29,7 +31,7 @@ pub struct QuestionView {
     /// The other usual answers.
     pub alternatives: Vec<String>,
     /// The behaviour while the question is open.
-    pub meanwhile: &'static str,
+    pub meanwhile: String,
     /// Number of devices that the answer affects.
     pub devices: u32,
     /// Number of medical devices among them.
@@ -37,7 +39,7 @@ pub struct QuestionView {
     /// The request that answers it.
     pub write: QuestionWrite,
     /// IDs of three units to check, in a question about look-alikes.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub samples: Vec<String>,
     /// The hosts of a question about look-alikes.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -45,7 +47,7 @@ pub struct QuestionView {
 }
 
 /// An address, network, device, model or MAC registrant in question.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct QuestionSubject {
     /// The value that names it in the request.
     pub key: String,
@@ -59,21 +61,21 @@ pub struct QuestionSubject {
 }
 
 /// An ordinary POST request, with its own permission and audit entry.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct QuestionWrite {
     /// Path below `/api/v1`.
-    pub path: &'static str,
+    pub path: String,
     /// The body, with the proposed answer and no subject.
     #[schema(value_type = Object)]
     pub body: Value,
     /// JSON pointer to the answer. An array takes several answers, or is empty for `none`.
     pub answer_at: String,
     /// JSON pointer to the subject's key. An array takes several; otherwise send one request for each.
-    pub subject_at: &'static str,
+    pub subject_at: String,
 }
 
 /// The hosts of a question about look-alikes.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = LookAlikeGroup)]
 pub struct GroupView {
     /// The service that they share.
@@ -97,7 +99,7 @@ pub struct GroupView {
 }
 
 /// The hosts with one maker of network interfaces.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct LookAlikeRegistrant {
     /// A registrant's name, an unregistered prefix, `random` or `unknown`.
     pub name: String,
@@ -108,7 +110,7 @@ pub struct LookAlikeRegistrant {
 }
 
 /// Other users of the service.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct LookAlikesLeftOut {
     /// Number of hosts that call more than four web servers.
     pub computers: u32,
@@ -117,7 +119,7 @@ pub struct LookAlikesLeftOut {
 }
 
 /// A likely answer.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct LookAlikeOffer {
     /// Device class.
     pub class: String,
@@ -133,13 +135,15 @@ pub struct LookAlikeOffer {
     pub joined: u32,
 }
 
-pub const KINDS: [&str; 8] = [
-    "shared-address",
-    "zone",
-    "provisional-class",
-    "conflict",
-    "product",
-    "look-alikes",
-    "home",
-    "administration",
-];
+wardmesh_common::closed_set! {
+    pub enum QuestionKind {
+        SharedAddress = "shared-address",
+        Zone = "zone",
+        ProvisionalClass = "provisional-class",
+        Conflict = "conflict",
+        Product = "product",
+        LookAlikes = "look-alikes",
+        Home = "home",
+        Administration = "administration",
+    }
+}

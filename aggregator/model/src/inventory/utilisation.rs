@@ -1,31 +1,32 @@
 //! How much devices are used.
 
-use serde::Serialize;
-use wardmesh_common::id::DeviceId;
-use wardmesh_inventory::utilisation::Signal;
+use serde::{Deserialize, Serialize};
+use wardmesh_common::id::{DeviceId, SiteId};
 
 use crate::ToSchema;
 use crate::members::Time;
+use crate::sets::Signal;
 
 /// A device's use.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct Utilisation {
     /// The device.
     pub device: NamedUnit,
     /// Whether a sensor saw it in the last 15 minutes.
     pub online: bool,
     /// Time when a sensor last saw it.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_seen: Time,
     /// `in-use`, `idle` or `unknown`.
-    pub state: &'static str,
+    #[schema(value_type = String, example = "in-use")]
+    pub state: UseState,
     /// The grounds for `state`.
     pub reason: String,
     /// What shows its use: `examinations`, `infusions` or `measurements`. Null if its class is not measured.
     #[schema(value_type = Option<String>)]
     pub signal: Option<Signal>,
     /// Start of the history.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub since: Time,
     /// Time zone of `week`, `days` and `quietest`.
     pub tz: String,
@@ -38,10 +39,10 @@ pub struct Utilisation {
     /// Its quietest spans of two hours.
     pub quietest: Vec<QuietWindow>,
     /// A warning to show with the answer.
-    pub caution: &'static str,
+    pub caution: String,
 }
 
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 pub struct UseTotals {
     /// Minutes for which its use is known.
     pub observed_minutes: u64,
@@ -52,16 +53,16 @@ pub struct UseTotals {
 }
 
 /// A day of the week.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct WeekdayUse {
     /// Such as `Mon`.
-    pub day: &'static str,
+    pub day: String,
     /// The mean minutes in use for each of its 24 hours, rounded up; null if the hour was never observed.
     pub minutes: Vec<Option<u16>>,
 }
 
 /// One date's totals.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DayOfUse {
     /// Local date.
     pub date: String,
@@ -70,10 +71,11 @@ pub struct DayOfUse {
 }
 
 /// The units of one model or class, or of one class at one site.
-#[derive(Clone, Debug, Default, Serialize, ToSchema)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize, ToSchema)]
 pub struct FleetUse {
     /// Site ID, with `by=site`.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// Device class.
     pub class: String,
     /// Vendor, with `by=model` and if it is known.
@@ -91,7 +93,7 @@ pub struct FleetUse {
     /// The most units that were in use within one hour; null if no use was seen.
     pub peak: Option<u32>,
     /// Start of the latest such hour.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub peak_at: Option<Time>,
     /// Minutes in use, as a percentage of the observed minutes; null below four observed hours for each used unit.
     pub percent_in_use: Option<u64>,
@@ -102,24 +104,24 @@ pub struct FleetUse {
     /// The first 1,000 units that were never used.
     pub never_used_units: Vec<NamedUnit>,
     /// A warning to show with the answer.
-    pub caution: &'static str,
+    pub caution: String,
 }
 
 /// A device by ID and name.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 pub struct NamedUnit {
     /// Device ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "dev_01JGZ8K3M5N7P9Q1R3S5T7V9WX")]
     pub id: DeviceId,
     /// Its most recognisable name.
     pub display_name: String,
 }
 
 /// A recurring span with little use.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct QuietWindow {
     /// Day of the week on which it starts.
-    pub day: &'static str,
+    pub day: String,
     /// Local start time.
     pub from: String,
     /// Local end time.
@@ -128,4 +130,8 @@ pub struct QuietWindow {
     pub usually_in_use: f64,
     /// Devices whose use in that hour is unknown.
     pub unknown: u32,
+}
+
+wardmesh_common::closed_set! {
+    pub enum UseState { InUse = "in-use", Idle = "idle", Unknown = "unknown" }
 }

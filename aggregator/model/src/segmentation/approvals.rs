@@ -1,11 +1,11 @@
 //! Who approved a policy.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 
 /// One approver of a revision.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct Approver {
     /// Name in the audit log.
     pub by: String,

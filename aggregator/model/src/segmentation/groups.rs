@@ -7,7 +7,7 @@ use crate::ToSchema;
 use crate::members::Time;
 
 /// A device group.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = DeviceGroup)]
 pub struct GroupView {
     /// Group name.
@@ -20,7 +20,7 @@ pub struct GroupView {
     /// The query string of the device filter that selects the members.
     pub filter: Option<String>,
     /// How the members are chosen.
-    pub notice: &'static str,
+    pub notice: String,
     /// A filter's listed devices at its latest evaluation.
     pub devices: Option<usize>,
     /// A filter's devices that have not matched for a day yet.
@@ -34,17 +34,17 @@ pub struct GroupView {
     /// Its whole address. It starts with `http.public_url`, or else with the address at which the node was asked.
     pub feed_url: String,
     /// Expiry time of the token.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub until: Time,
     /// Time of the latest fetch with the group's token, accurate to ten minutes.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub fetched_at: Option<Time>,
     /// Address of that client.
     pub fetched_by: Option<String>,
     /// User who created the group.
     pub by: String,
     /// Creation time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// A new token, shown once and not stored. Send it as the password of HTTP Basic, or as a bearer token.
     #[serde(skip_serializing_if = "Option::is_none")]

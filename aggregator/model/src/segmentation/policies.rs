@@ -1,14 +1,16 @@
 //! A policy and its rollout.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{FindingId, SiteId};
 use wardmesh_domain::state::resources::segmentation::Definition;
-use wardmesh_segmentation::level::Level;
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::NeedAnswerWords;
 use crate::members::Time;
 use crate::segmentation::approvals::Approver;
+use crate::sets::PolicyKind;
+use crate::sets::PolicyLevel;
 
 pub mod answers;
 pub mod blocked;
@@ -26,7 +28,7 @@ pub mod simulate;
 pub mod verdict;
 
 /// A segmentation policy, virtual patch or block.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Policy)]
 pub struct PolicyView {
     /// Policy name. A patch is named after its advisory.
@@ -44,16 +46,17 @@ pub struct PolicyView {
     /// User who saved this revision.
     pub by: String,
     /// Time this revision was saved.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// Time by which it should be reviewed: 90 days later, or the end of a block.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub review_due: Time,
     /// `policy`, `patch` or `block`.
-    pub kind: &'static str,
+    #[schema(value_type = String, example = "policy")]
+    pub kind: PolicyKind,
     /// `contain`, `boundary`, `peers` or `services`; null for a patch or a block.
     #[schema(value_type = Option<String>)]
-    pub level: Option<Level>,
+    pub level: Option<PolicyLevel>,
     /// Revision number.
     pub revision: u64,
     /// Source of this revision, such as `learned`.
@@ -66,7 +69,7 @@ pub struct PolicyView {
     #[schema(value_type = Option<String>)]
     pub finding: Option<FindingId>,
     /// End of a block.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub expires: Option<Time>,
     /// Number of devices in a patch or block.
     pub devices: Option<usize>,
@@ -83,7 +86,7 @@ pub struct PolicyView {
 }
 
 /// The networks that a policy covers at one site.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct CoveredNetworks {
     /// Site ID.
     pub site: String,
@@ -94,7 +97,7 @@ pub struct CoveredNetworks {
 }
 
 /// An allow rule. A service must match every non-null field.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = AllowedService)]
 pub struct AllowedView {
     /// IP protocol number, such as 6 (TCP) or 17 (UDP).
@@ -106,15 +109,16 @@ pub struct AllowedView {
 }
 
 /// The status of a policy at one site.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = PolicyRollout)]
 pub struct RolloutView {
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// `simulated`, `needs-second-approval`, `approved`, `monitoring`, `deployed`, `drifted`, or `outdated` if
     /// all of that concerns other revisions.
-    pub status: &'static str,
+    #[schema(value_type = String, example = "simulated")]
+    pub status: RolloutStatus,
     /// Revision that was simulated last.
     pub simulated_revision: u64,
     /// Flows that this simulation evaluated.
@@ -124,6 +128,8 @@ pub struct RolloutView {
     /// Its warnings.
     pub simulated_warnings: Vec<String>,
     /// Whether it had so few days of traffic that an approval must accept that.
+    #[serde(default)]
+    #[schema(required = true)]
     pub short_history: bool,
     /// The needs that it left open, with the approvers' answers.
     pub needs: Vec<AnsweredNeed>,
@@ -134,10 +140,14 @@ pub struct RolloutView {
     /// The same with their credentials.
     pub approvals: Vec<Approver>,
     /// `a second person` or `a clinical engineer` while the approval waits for one.
-    pub missing_approver: Option<&'static str>,
+    pub missing_approver: Option<String>,
     /// Whether one person approved without the second approver that it needs.
+    #[serde(default)]
+    #[schema(required = true)]
     pub approved_alone: bool,
     /// Whether so few people can approve at the site that one may do so alone.
+    #[serde(default)]
+    #[schema(required = true)]
     pub may_approve_alone: bool,
     /// Flows that the approved simulation blocked.
     pub approved_blocked: Option<u64>,
@@ -154,7 +164,7 @@ pub struct RolloutView {
     /// User who confirmed it.
     pub confirmed_by: Option<String>,
     /// Time of the confirmation.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub confirmed_at: Option<Time>,
     /// Number of devices that the deployed rules still protect.
     pub protected_devices: Option<usize>,
@@ -167,7 +177,7 @@ pub struct RolloutView {
     /// The stamp of the deployed rules.
     pub deployed_stamp: Option<String>,
     /// Time of the latest check against the equipment's listing; null if there was none.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub checked_at: Option<Time>,
     /// Whether the rules are recorded as gone.
     pub rules_missing: bool,
@@ -178,7 +188,7 @@ pub struct RolloutView {
 }
 
 /// A need that a simulation left open.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct AnsweredNeed {
     /// Its name, such as `alarms`.
     pub need: String,
@@ -189,4 +199,16 @@ pub struct AnsweredNeed {
     pub answer: String,
     /// Who gave it.
     pub answered_by: Option<String>,
+}
+
+wardmesh_common::closed_set! {
+    pub enum RolloutStatus {
+        Simulated = "simulated",
+        NeedsSecondApproval = "needs-second-approval",
+        Approved = "approved",
+        Monitoring = "monitoring",
+        Deployed = "deployed",
+        Drifted = "drifted",
+        Outdated = "outdated",
+    }
 }

@@ -1,11 +1,11 @@
 //! Uploads of capture files.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 
 /// Whether this node takes captures.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 pub struct CaptureSupport {
     /// True for `wardmesh serve` while it captures on no interface.
     pub accepted: bool,
@@ -14,8 +14,13 @@ pub struct CaptureSupport {
 }
 
 /// The result of an upload.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 pub struct CaptureImport {
     /// `imported`, `running` if the sensor needs over 20 seconds, or `known` if the same file was imported before.
-    pub status: &'static str,
+    #[schema(value_type = String, example = "imported")]
+    pub status: CaptureStatus,
+}
+
+wardmesh_common::closed_set! {
+    pub enum CaptureStatus { Imported = "imported", Running = "running", Known = "known" }
 }

@@ -4,13 +4,13 @@ use serde::{Deserialize, Serialize};
 use wardmesh_common::id::NodeId;
 
 use crate::ToSchema;
-use crate::members::Time;
+use crate::members::{Time, given};
 
 /// Cluster status as seen by one node.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ClusterView {
     /// Cluster UUID; null before initialisation. Omitted with `digest_at`.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "given", skip_serializing_if = "Option::is_none")]
     pub cluster: Option<Option<String>>,
     /// ID of the node serving the request.
     pub node_id: NodeId,
@@ -33,16 +33,16 @@ pub struct ClusterView {
     pub digest: DigestView,
     /// The latest complete download of a snapshot; null if none is recorded, as below apply version 4.
     /// Omitted with `digest_at`, and for callers with a site scope or of another tenant.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "given", skip_serializing_if = "Option::is_none")]
     pub latest_backup: Option<Option<BackupView>>,
 }
 
 /// A downloaded snapshot.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = LatestBackup)]
 pub struct BackupView {
     /// End of the download.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// Size of the snapshot, without rollups and archive.
     pub bytes: u64,
@@ -51,18 +51,18 @@ pub struct BackupView {
 }
 
 /// A node removed from the cluster.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = RetiredNode)]
 pub struct RetiredView {
     /// Node ID.
     pub id: NodeId,
     /// Removal time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
 }
 
 /// Digest of the replicated state at a log index, equal on all nodes.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Digest)]
 pub struct DigestView {
     /// The log index.
@@ -72,7 +72,7 @@ pub struct DigestView {
 }
 
 /// A cluster member.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Member)]
 pub struct MemberView {
     /// Node ID, never reused after removal.
@@ -90,12 +90,13 @@ pub struct MemberView {
 }
 
 /// A cluster member and its replication progress.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct MemberStatusView {
     #[serde(flatten)]
     pub member: MemberView,
     /// Raft role: `leader`, `follower` or `learner`.
-    pub role: &'static str,
+    #[schema(value_type = String, example = "leader")]
+    pub role: RaftRole,
     /// Latest log index known to be on the member; null if unknown.
     pub matched: Option<u64>,
     /// Number of entries behind the leader's commit index.
@@ -126,4 +127,8 @@ pub struct ClusterFounded {
     pub cluster: String,
     /// Admin token, shown once and not stored; null if `http.admin_token` is configured.
     pub admin_token: Option<String>,
+}
+
+wardmesh_common::closed_set! {
+    pub enum RaftRole { Leader = "leader", Follower = "follower", Learner = "learner" }
 }

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::resources::connectors::Source;
 
 use crate::ToSchema;
 use crate::members::Time;
+use crate::sets::ConnectorType;
 
 /// A source to sync with.
 #[derive(Deserialize, ToSchema)]
@@ -65,15 +65,15 @@ pub struct NewConnector {
 }
 
 /// A connector and its latest sync.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Connector)]
 pub struct ConnectorView {
     /// Unique name.
     pub name: String,
     /// Its type, as it was added.
     #[serde(rename = "type")]
-    #[schema(value_type = String)]
-    pub kind: Source,
+    #[schema(value_type = String, example = "netbox")]
+    pub kind: ConnectorType,
     /// The source without its query, or `file:NAME`.
     pub url: String,
     /// Seconds between syncs.
@@ -94,15 +94,16 @@ pub struct ConnectorView {
     /// Filter of the findings that get a ticket.
     pub findings: Option<String>,
     /// `new`, `running` from a request until its end, `ok` or `failing`.
-    pub status: &'static str,
+    #[schema(value_type = String, example = "new")]
+    pub status: ConnectorStatus,
     /// End of the latest sync that read the whole source.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub synced_at: Option<Time>,
     /// Time of the next sync.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub due_at: Time,
     /// Start of the current outage.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub failing_since: Option<Time>,
     /// Latest error of the current outage.
     pub error: Option<String>,
@@ -172,4 +173,8 @@ pub struct Offer {
     pub title: String,
     /// The URL to give a connector.
     pub url: String,
+}
+
+wardmesh_common::closed_set! {
+    pub enum ConnectorStatus { New = "new", Running = "running", Ok = "ok", Failing = "failing" }
 }

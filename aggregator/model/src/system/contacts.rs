@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::Teams;
 
 /// A desk or person to call. At least one of `phone` and `email` is required.

@@ -7,12 +7,13 @@ use crate::ToSchema;
 use crate::system::cluster::MemberView;
 
 /// A member after a membership change.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct MemberChangedView {
     #[serde(flatten)]
     pub member: MemberView,
     /// New role: `voter`, `learner`, `removed` or `leader`.
-    pub role: &'static str,
+    #[schema(value_type = String, example = "voter")]
+    pub role: MemberRole,
 }
 
 /// A node to add to the cluster.
@@ -65,4 +66,18 @@ pub struct Upgraded {
 
 const fn votes() -> bool {
     true
+}
+
+wardmesh_common::closed_set! {
+    /// How a member stands after a change.
+    pub enum MemberRole {
+        /// It votes.
+        Voter = "voter",
+        /// It receives the log and does not vote (yet).
+        Learner = "learner",
+        /// It is out for good.
+        Removed = "removed",
+        /// It leads.
+        Leader = "leader",
+    }
 }

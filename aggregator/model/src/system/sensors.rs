@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use wardmesh_common::doctor::mirror::Kind;
 use wardmesh_common::id::{SensorId, SiteId};
 use wardmesh_common::wire::Lane;
-use wardmesh_domain::state::detection::findings::EventRef;
 
 use crate::ToSchema;
 use crate::members::Time;
+use crate::sets::EventRef;
+use crate::sets::MirrorFaultKind;
 
 /// A sensor to enrol.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -41,52 +41,54 @@ pub struct SensorEnrolled {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct SensorRevoked {
     /// Sensor UUID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "6f2c0e9a-0f5b-4d31-9f0e-5b1d2c3a4e5f")]
     pub id: SensorId,
     /// Always `revoked`.
-    pub state: &'static str,
+    #[schema(value_type = String, example = "online")]
+    pub state: SensorState,
 }
 
 /// A network sensor.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Sensor)]
 pub struct SensorView {
     /// Sensor UUID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "6f2c0e9a-0f5b-4d31-9f0e-5b1d2c3a4e5f")]
     pub id: SensorId,
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Display name.
     pub name: String,
     /// Sensor status: `online`, `silent` (no data for five minutes), `enrolled` (no data yet),
     /// `quarantined` (awaiting approval), `revoked` or `unknown` (this node has had no leader
     /// contact for five minutes).
-    pub state: &'static str,
+    #[schema(value_type = String, example = "online")]
+    pub state: SensorState,
     /// Software version at the last handshake.
     pub version: String,
     /// Enrolment time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub enrolled_at: Time,
     /// Revocation time.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub revoked_at: Option<Time>,
     /// Start of the quarantine.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub quarantined_at: Option<Time>,
     /// Expiry time of the cluster-issued certificate; null if certificates are issued externally.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub certificate_until: Option<Time>,
     /// Capture interfaces and files, in discovery order.
     pub interfaces: Vec<String>,
     /// Time of the earliest event, by the sensor's clock.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub first_event: Option<Time>,
     /// Time of the latest event, by the sensor's clock.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub last_event: Option<Time>,
     /// Time the latest batch was applied.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub last_received: Option<Time>,
     /// Number of batches applied.
     pub batches: u64,
@@ -122,7 +124,7 @@ pub struct SensorView {
 
 /// Evidence of a restore from an older image: a handshake behind the applied watermark, or a
 /// different batch under a used sequence number.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Fork)]
 pub struct ForkView {
     /// Epoch of the latest occurrence, as 16 hexadecimal digits.
@@ -130,10 +132,10 @@ pub struct ForkView {
     /// Sequence number of the latest occurrence.
     pub seq: u64,
     /// Time of the first occurrence.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub first_at: Time,
     /// Time of the latest occurrence.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_at: Time,
     /// Number of occurrences.
     pub count: u64,
@@ -143,12 +145,12 @@ pub struct ForkView {
 }
 
 /// A fault of a sensor's mirror in one network.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = MirrorFault)]
 pub struct MirrorFaultView {
     /// `broadcasts_only`, `one_direction`, `cut_frames`, `lost_packets` (before the sensor) or `dropped_packets` (by it).
-    #[schema(value_type = String)]
-    pub kind: Kind,
+    #[schema(value_type = String, example = "loss")]
+    pub kind: MirrorFaultKind,
     /// A /24 or /64 prefix; null for the whole sensor.
     pub network: Option<String>,
     /// Up to eight addresses of the hosts concerned.
@@ -160,7 +162,7 @@ pub struct MirrorFaultView {
 }
 
 /// Traffic observed on an interface or one of its VLANs.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Coverage)]
 pub struct CoverageView {
     /// Interface name.
@@ -172,10 +174,10 @@ pub struct CoverageView {
     /// Bytes on the wire.
     pub bytes: u64,
     /// Time of the first frame.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub first_at: Time,
     /// Time of the latest frame, accurate to one minute.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_at: Time,
 }
 
@@ -186,7 +188,7 @@ pub struct WatermarkView {
     /// Sensor epoch, as 16 hexadecimal digits.
     pub epoch: String,
     /// Delivery lane: `urgent` or `bulk`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "bulk")]
     pub lane: Lane,
     /// Highest sequence number applied without gaps; 0 if none.
     pub contiguous_seq: u64,
@@ -194,4 +196,15 @@ pub struct WatermarkView {
     pub count: u64,
     /// Chain hash at `contiguous_seq`, as 16 hexadecimal digits.
     pub chain: String,
+}
+
+wardmesh_common::closed_set! {
+    pub enum SensorState {
+        Online = "online",
+        Silent = "silent",
+        Enrolled = "enrolled",
+        Quarantined = "quarantined",
+        Revoked = "revoked",
+        Unknown = "unknown",
+    }
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::ToSchema;
 
 /// What the set-up checklist cannot read elsewhere.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct Setup {
     /// The steps that do not apply to this hospital.
     pub skipped: Vec<String>,
@@ -23,7 +23,7 @@ pub struct SetupSkips {
 }
 
 /// The settings and jobs of `serve`.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 pub struct MachineStatus {
     /// The machine's network interfaces.
     pub interfaces: Vec<String>,
@@ -64,7 +64,7 @@ pub struct MachineStatus {
     /// Whether the server is about to restart for a change.
     pub restarting: bool,
     /// The flags and variables of `serve` that settle a choice, so that it cannot be changed here.
-    pub flags: Vec<&'static str>,
+    pub flags: Vec<String>,
 }
 
 /// One change of the machine.

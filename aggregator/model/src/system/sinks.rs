@@ -2,12 +2,15 @@
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::detection::findings::Severity;
-use wardmesh_domain::state::detection::sinks::{Format, SinkType, Topic};
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::{Severities, SinkFormats, SinkTypes, Topics};
 use crate::members::Time;
+use crate::sets::Severity;
+use crate::sets::SinkFormat;
+use crate::sets::SinkType;
+use crate::sets::Topic;
 
 /// A destination for notifications.
 #[derive(Deserialize, ToSchema)]
@@ -62,25 +65,25 @@ pub struct NewSink {
 }
 
 /// A destination and the state of its delivery.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Sink)]
 pub struct SinkView {
     /// Unique name.
     pub name: String,
     /// Protocol.
     #[serde(rename = "type")]
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "webhook")]
     pub kind: SinkType,
     /// Destination with possibly secret parts replaced by `...`, or `file:NAME`.
     pub url: String,
     /// Encoding.
-    #[schema(value_type = String)]
-    pub format: Format,
+    #[schema(value_type = String, example = "json")]
+    pub format: SinkFormat,
     /// Topics.
     #[schema(value_type = Vec<String>)]
     pub topics: Vec<Topic>,
     /// Lowest severity that is sent.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "low")]
     pub min_severity: Severity,
     /// Sites; empty for all.
     #[schema(value_type = Vec<String>)]
@@ -90,25 +93,26 @@ pub struct SinkView {
     /// Mail recipients.
     pub to: Vec<String>,
     /// `new` before the first delivery, then `ok`, `degraded` if a recipient or a message is refused or the backlog is too long, or `failing`.
-    pub status: &'static str,
+    #[schema(value_type = String, example = "new")]
+    pub status: SinkStatus,
     /// Changes not yet handled, including those that the filters will skip.
     pub backlog: u64,
     /// Number of delivered messages.
     pub delivered: u64,
     /// Time of the latest delivery, which may be a heartbeat.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub delivered_at: Option<Time>,
     /// Changes that left the feed before they were handled, or that the receiver rejected.
     pub missed: u64,
     /// Start of the current outage.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub failing_since: Option<Time>,
     /// Why the sink is `failing` or `degraded`.
     pub error: Option<String>,
 }
 
 /// A delivered test message.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct SinkTest {
     /// Name of the sink.
     pub name: String,
@@ -118,7 +122,7 @@ pub struct SinkTest {
     pub node: String,
     /// The remaining check, if the receiver accepts a message before it posts it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub note: Option<&'static str>,
+    pub note: Option<String>,
 }
 
 /// Changes to what a sink sends, and to whom. An omitted member keeps its value.
@@ -137,4 +141,8 @@ pub struct SinkChange {
     pub to: Option<Vec<String>>,
     /// Leave the sink as it is, and save the result as the sink of this name, replacing one that exists.
     pub save_as: Option<String>,
+}
+
+wardmesh_common::closed_set! {
+    pub enum SinkStatus { New = "new", Ok = "ok", Degraded = "degraded", Failing = "failing" }
 }

@@ -7,20 +7,21 @@ use crate::ToSchema;
 use crate::members::Time;
 
 /// A monitored facility.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Site)]
 pub struct SiteView {
     /// Site ID, as used in URLs.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub id: SiteId,
     /// Display name.
     pub title: String,
     /// Site health: `ok`, `degraded` (a sensor is offline or sees no traffic), `silent` (all
     /// sensors are offline), `blind` (no sensor sees traffic), `unwatched` (no sensors), `retired` or
     /// `unknown` (this node has had no leader contact for five minutes).
-    pub health: &'static str,
+    #[schema(value_type = String, example = "ok")]
+    pub health: SiteHealth,
     /// Creation time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub defined_at: Time,
     /// Number of enrolled sensors, including revoked ones.
     pub sensors: u32,
@@ -31,21 +32,21 @@ pub struct SiteView {
     /// Number of duplicate events already reported by another sensor at the same site.
     pub merged: u64,
     /// Time of the latest event, by the sensor's clock.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub last_event: Option<Time>,
     /// Time the latest batch was applied.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub last_received: Option<Time>,
     /// Time at which the site is retired automatically.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub ends_at: Option<Time>,
     /// Time at which the site was retired.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub retired_at: Option<Time>,
     /// The learning period in effect.
     pub learning_period_seconds: u64,
     /// End of the learning period, which starts with the site's first batch.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub learning_until: Option<Time>,
     /// Template of the links into the site's packet store.
     pub packet_link: Option<String>,
@@ -74,7 +75,7 @@ pub struct SiteDefined {
     pub title: String,
     /// The end date, if the request set one.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub ends_at: Option<Time>,
 }
 
@@ -119,4 +120,16 @@ pub struct SiteReason {
     /// Reason for the audit log.
     #[serde(default)]
     pub reason: String,
+}
+
+wardmesh_common::closed_set! {
+    pub enum SiteHealth {
+        Ok = "ok",
+        Degraded = "degraded",
+        Silent = "silent",
+        Blind = "blind",
+        Unwatched = "unwatched",
+        Retired = "retired",
+        Unknown = "unknown",
+    }
 }

@@ -5,6 +5,7 @@ use wardmesh_common::id::{SensorId, SiteId};
 
 use crate::ToSchema;
 use crate::members::Time;
+use crate::sets::TokenState;
 
 /// Settings of a new enrolment token.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -34,7 +35,7 @@ pub struct NewToken {
 }
 
 /// A new enrolment token with its secret.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct TokenMade {
     /// Token ID.
     pub id: u64,
@@ -43,20 +44,21 @@ pub struct TokenMade {
     /// Enrolment command to run on the sensor host.
     pub command: String,
     /// Expiry time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub expires_at: Time,
 }
 
 /// Metadata of an enrolment token, without the secret.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = EnrolmentToken)]
 pub struct TokenView {
     /// Token ID.
     pub id: u64,
     /// Token status: `open`, `spent`, `expired` or `withdrawn`.
-    pub state: &'static str,
+    #[schema(value_type = String, example = "open")]
+    pub state: TokenState,
     /// Site that the sensors enrol at.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Display name of the sensors; empty to use each sensor's hostname.
     pub name: String,
@@ -70,11 +72,11 @@ pub struct TokenView {
     /// Whether each sensor needs approval before its events are accepted.
     pub approval: bool,
     /// Expiry time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub expires_at: Time,
     /// User who created the token.
     pub by: String,
     /// Creation time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
 }

@@ -1,18 +1,18 @@
 //! The node's version.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 
 /// Build information.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct Version {
     /// Program name: `wardmesh-aggregator`.
-    pub name: &'static str,
+    pub name: String,
     /// Software version.
-    pub version: &'static str,
+    pub version: String,
     /// Newest apply (state machine) version that this build supports.
     pub apply_version: u16,
     /// API version, as used in paths.
-    pub api: &'static str,
+    pub api: String,
 }

@@ -1,17 +1,19 @@
 //! Advisories and makers' letters.
 
 use serde::{Deserialize, Serialize};
-use wardmesh_domain::state::vulnerabilities::publications::ProductStatus;
-use wardmesh_vulnerabilities::exposures::Standing;
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::Ratings;
 use crate::members::Time;
+use crate::sets::ProductStatus;
+use crate::sets::RiskLevel;
+use crate::sets::Standing;
 use crate::vulnerabilities::coverage::CoverageView;
 use crate::vulnerabilities::exposures::SiteCounts;
 
 /// A vulnerability advisory.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Advisory)]
 pub struct AdvisoryRow {
     /// Advisory ID assigned by the publisher.
@@ -27,14 +29,14 @@ pub struct AdvisoryRow {
     /// Number of products listed.
     pub products: usize,
     /// Time of the latest import that created or changed the advisory.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub imported_at: Time,
     #[serde(flatten)]
     pub publication: AdvisoryPublication,
 }
 
 /// An advisory with its products.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct AdvisoryDetail {
     #[serde(flatten)]
     pub row: AdvisoryRow,
@@ -67,7 +69,7 @@ pub struct AdvisoryDetail {
 }
 
 /// Devices with one version of a product.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = InstalledVersion)]
 pub struct VersionView {
     /// Product name reported by the devices.
@@ -75,36 +77,37 @@ pub struct VersionView {
     /// Product version, if observed.
     pub version: Option<String>,
     /// Exposure status.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "affected")]
     pub state: Standing,
     /// Number of devices.
     pub devices: u32,
 }
 
 /// Publication data. Null for advisories imported before the cluster's upgrade to apply version 2.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct AdvisoryPublication {
     /// Highest CVSS base score.
     pub cvss: Option<f64>,
     /// Rating of that score: `none`, `low`, `medium`, `high` or `critical`.
-    pub severity: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub severity: Option<RiskLevel>,
     /// Publisher's name.
     pub publisher: Option<String>,
     /// Document version.
     pub revision: Option<String>,
     /// Release time of this revision.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub released_at: Option<Time>,
     /// For a CVE: the time at which its first record was published.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub published_at: Option<Time>,
     /// Address of the published advisory.
     pub url: Option<String>,
 }
 
 /// A CVSS score.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct AdvisoryScore {
     /// CVE ID, if the vulnerability has one.
     pub cve: Option<String>,
@@ -115,7 +118,7 @@ pub struct AdvisoryScore {
 }
 
 /// A remediation as published.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct AdvisoryRemediation {
     /// CSAF category, such as `vendor_fix` or `mitigation`.
     pub category: String,
@@ -126,7 +129,7 @@ pub struct AdvisoryRemediation {
 }
 
 /// A product listed in an advisory.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = AdvisedProduct)]
 pub struct AdvisedView {
     /// Vendor as published.
@@ -138,7 +141,7 @@ pub struct AdvisedView {
     /// Whether the version range could be parsed for matching.
     pub understood: bool,
     /// Product status, such as `affected`, `under_investigation` or `fixed`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "fixed")]
     pub status: ProductStatus,
     /// CVE IDs for which the product has this status.
     pub cves: Vec<String>,
@@ -147,7 +150,7 @@ pub struct AdvisedView {
 }
 
 /// One vulnerability of an advisory.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct AdvisoryVulnerability {
     /// CVE ID, if it has one.
     pub cve: Option<String>,
@@ -156,7 +159,7 @@ pub struct AdvisoryVulnerability {
     /// Highest CVSS base score.
     pub cvss: Option<f64>,
     /// The attack vector of that score in words, such as `needs local access`.
-    pub attack_vector: &'static str,
+    pub attack_vector: String,
     /// Whether the imported KEV catalogue or its own record reports attacks.
     pub known_exploited: bool,
     /// EPSS probability, in parts per million.
@@ -164,11 +167,12 @@ pub struct AdvisoryVulnerability {
 }
 
 /// Result of an import.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 pub struct Imported {
     /// Document type: `advisory` (CSAF), `known_exploited` (KEV), `epss`, or `records` (NVD, CVE
     /// JSON 5 or OSV, and any archive).
-    pub kind: &'static str,
+    #[schema(value_type = String, example = "advisory")]
+    pub kind: DocumentKind,
     /// Advisory ID, catalogue version, or the ID of the first stored record.
     pub id: String,
     /// Number of CVEs in the document, or of stored records.
@@ -214,4 +218,15 @@ pub struct NewLetter {
     pub cves: Option<Vec<String>>,
     /// The ID of an earlier letter that this one corrects. An omitted link, title or list of CVEs then stays as it was.
     pub replaces: Option<String>,
+}
+
+wardmesh_common::closed_set! {
+    #[derive(Default)]
+    pub enum DocumentKind {
+        #[default]
+        Advisory = "advisory",
+        KnownExploited = "known_exploited",
+        Epss = "epss",
+        Records = "records",
+    }
 }

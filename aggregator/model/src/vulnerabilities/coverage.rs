@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 
 /// The devices that were checked, and those that could not be. CMMS entries count as devices.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = ExposureCoverage)]
 pub struct CoverageView {
     /// The counts as a sentence.
@@ -22,7 +22,7 @@ pub struct CoverageView {
     pub not_checked: u64,
     /// The devices that were not fully checked, by their main reason: `no_product`, `no_version`,
     /// `no_source`, `not_yet_assessed`, `incomplete_feed`, `similar_product` or `not_named`.
-    pub reasons: BTreeMap<&'static str, u64>,
+    pub reasons: BTreeMap<String, u64>,
     /// Sentences about the requested advisories and CVEs, such as the products that they name.
     pub notes: Vec<String>,
     /// One sentence for each missing, partial or stale feed.

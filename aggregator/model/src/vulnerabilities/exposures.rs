@@ -1,7 +1,6 @@
 //! Exposures, and decisions about them.
 
 use wardmesh_common::id::SiteId;
-use wardmesh_vulnerabilities::exposures::{Gap, Kind, Standing, Urgency};
 
 use crate::members::Time;
 use std::collections::BTreeMap;
@@ -9,11 +8,18 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::Dispositions;
+use crate::sets::Disposition;
+use crate::sets::Gap;
+use crate::sets::RiskLevel;
+use crate::sets::SoftwareKind;
+use crate::sets::Standing;
+use crate::sets::Urgency;
 use crate::vulnerabilities::advisories::AdvisedView;
 
 /// A device, or listed equipment that no sensor has seen.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = MatchedEquipment)]
 pub struct EquipmentView {
     /// Device ID. If `seen` is false, an ID that starts with `asset_` and names the CMMS entry.
@@ -23,7 +29,8 @@ pub struct EquipmentView {
     /// Display name.
     pub name: String,
     /// Sites where the device was seen, or the site of the CMMS entry.
-    pub sites: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub sites: Vec<SiteId>,
     /// Latest IP address.
     pub ip: Option<String>,
     /// MAC address.
@@ -39,7 +46,7 @@ pub struct EquipmentView {
 }
 
 /// An advisory with counts of matching devices.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct MatrixRow {
     /// Advisory ID.
     pub advisory: String,
@@ -62,7 +69,8 @@ pub struct MatrixRow {
     /// Highest CVSS base score.
     pub cvss: Option<f64>,
     /// Rating of that score.
-    pub severity: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub severity: Option<RiskLevel>,
     /// Number of devices in the status `affected`, `likely` or `unknown`.
     pub devices: u32,
     /// With `group=software`: the software that the row stands for. The advisory is then its most
@@ -98,7 +106,7 @@ pub struct ModelDispositionRequest {
 }
 
 /// The equipment that a disposition covers.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DispositionScope {
     /// Advisory ID, or `software:NAME` for all flaws of a software.
     pub advisory: String,
@@ -116,7 +124,7 @@ pub struct DispositionScope {
 }
 
 /// The effect of a disposition for a model.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct SetDisposition {
     #[serde(flatten)]
     pub scope: DispositionScope,
@@ -125,7 +133,7 @@ pub struct SetDisposition {
 }
 
 /// A disposition for a model that is in force.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ModelDisposition {
     #[serde(flatten)]
     pub scope: DispositionScope,
@@ -134,12 +142,12 @@ pub struct ModelDisposition {
 }
 
 /// A firmware, operating system, server, toolkit or component.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Software)]
 pub struct SoftwareView {
     /// `firmware`, `os`, `server`, `toolkit` or `component`.
-    #[schema(value_type = String)]
-    pub kind: Kind,
+    #[schema(value_type = String, example = "firmware")]
+    pub kind: SoftwareKind,
     /// Product name.
     pub name: String,
     /// Maker, if known.
@@ -147,28 +155,28 @@ pub struct SoftwareView {
     /// Version, if known.
     pub version: Option<String>,
     /// The attribute that names it, such as `http.server`, or `people.inventory`, `people.said` or `sbom`.
-    pub source: &'static str,
+    pub source: String,
     /// For an operating system from a list with dates: the day on which that last heard from the device.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub as_of: Option<String>,
     /// Each version with its source, if the device and a label or the CMMS disagree.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub conflict: Vec<ClaimView>,
     /// Why it was not checked for vulnerabilities, as a key of `meta.coverage.reasons`; null if it was.
     #[schema(value_type = Option<String>)]
     pub not_checked: Option<Gap>,
     /// The same in words, or `checked`.
-    pub coverage: &'static str,
+    pub coverage: String,
 }
 
 /// A version according to one source.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = VersionClaim)]
 pub struct ClaimView {
     /// Version.
     pub version: String,
     /// Source, such as `hl7.firmware` or `people.inventory`.
-    pub source: &'static str,
+    pub source: String,
 }
 
 /// The disposition of an exposure.
@@ -191,7 +199,7 @@ pub struct TreatmentRequest {
 }
 
 /// A match between a device and an advisory.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Exposure)]
 pub struct ExposureView {
     /// Exposure ID: the device ID and advisory ID, joined by `~`.
@@ -220,7 +228,7 @@ pub struct ExposureView {
     pub fixed_version: Option<String>,
     /// Exposure status: `affected`, `likely`, `unknown`, `mitigated`, `accepted`, `fixed` or
     /// `not_affected`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "affected")]
     pub state: Standing,
     /// Reason for the exposure status.
     pub reason: String,
@@ -243,7 +251,7 @@ pub struct ExposureView {
 }
 
 /// The CVEs of one software.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = ExposureGroup)]
 pub struct GroupView {
     /// Name and version, for the `software` filter.
@@ -255,7 +263,7 @@ pub struct GroupView {
 }
 
 /// The priority of an exposure: the product of three factors.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Priority)]
 pub struct PriorityView {
     /// Exposure priority, from 0 to 1,000.
@@ -269,7 +277,7 @@ pub struct PriorityView {
 }
 
 /// One factor of an exposure priority.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = PriorityTerm)]
 pub struct TermView {
     /// Weight, from 0 to 1,000.
@@ -279,7 +287,7 @@ pub struct TermView {
 }
 
 /// A product reported by a device.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = InstalledProduct)]
 pub struct InstalledView {
     /// Product name, as reported or derived from the software name.
@@ -287,34 +295,40 @@ pub struct InstalledView {
     /// Version that determined the status, or else the first observed version.
     pub version: Option<String>,
     /// Source attribute, such as `dicom.implementation_version_name`.
-    pub source: &'static str,
+    pub source: String,
     /// Each version with its source, if the device and a label or the CMMS disagree.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub conflict: Vec<ClaimView>,
 }
 
 /// The disposition of an exposure.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Treatment)]
 pub struct TreatmentView {
     /// Equipment that the disposition covers: `device`, `model` or `virtual_patch`.
-    pub scope: &'static str,
+    #[schema(value_type = String, example = "device")]
+    pub scope: TreatmentScope,
     /// Present if it covers all flaws of this software.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub software: Option<String>,
     /// Disposition: `mitigated`, `accepted` or `fixed`.
-    pub state: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub state: Option<Disposition>,
     /// Reason for the disposition.
     pub reason: String,
     /// User who made the change.
     pub by: String,
     /// Time the disposition was set.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// Expiry time; null for no expiry.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub until: Option<Time>,
 }
 
 /// Devices at one site, by how they stand to an advisory; those without any are left out.
-pub type SiteCounts = BTreeMap<String, BTreeMap<&'static str, u32>>;
+pub type SiteCounts = BTreeMap<String, BTreeMap<String, u32>>;
+
+wardmesh_common::closed_set! {
+    pub enum TreatmentScope { Device = "device", Model = "model", VirtualPatch = "virtual_patch" }
+}

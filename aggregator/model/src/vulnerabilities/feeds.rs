@@ -1,13 +1,14 @@
 //! The state of the advisory feeds.
 
 use serde::{Deserialize, Serialize};
-use wardmesh_domain::state::vulnerabilities::feeds::Feed;
 
 use crate::ToSchema;
 use crate::members::Time;
+use crate::sets::Feed;
+use crate::sets::FeedState;
 
 /// The state of all vulnerability feeds.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 pub struct Feeds {
     /// CSAF, KEV, EPSS, NVD, OSV and recalls.
     pub feeds: Vec<FeedStatus>,
@@ -16,13 +17,14 @@ pub struct Feeds {
 }
 
 /// The state of one vulnerability feed.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct FeedStatus {
     /// `csaf`, `kev`, `epss`, `nvd`, `osv` or `recalls`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "kev")]
     pub feed: Feed,
     /// `missing`, `partial`, `stale` or `current`.
-    pub state: &'static str,
+    #[schema(value_type = String, example = "missing")]
+    pub state: FeedState,
     /// False until `cluster upgrade` lets the cluster store this feed.
     pub available: bool,
     /// Outstanding documents, files or recalls of a partial feed, if their number is known.
@@ -32,10 +34,10 @@ pub struct FeedStatus {
     /// Number of advisories, CVEs, records or recalls.
     pub entries: usize,
     /// Date of the data, or else of its latest import or check.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub as_of: Option<Time>,
     /// Time of the latest complete `advisories update`.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub checked_at: Option<Time>,
     /// The recorded cursor, if `cursors=true`.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -4,10 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;
-use wardmesh_vulnerabilities::exposures::{Relation, Standing};
 
 use crate::ToSchema;
+use crate::inventory::flows::FlowDirection;
 use crate::members::Time;
+use crate::sets::Outcome;
+use crate::sets::Relation;
+use crate::sets::Standing;
 
 /// The list that is right about a model's firmware.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -33,7 +36,7 @@ pub struct LinkView {
     /// Model name.
     pub model: String,
     /// `is`, `is_not`, or `imported` until somebody confirms it.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "undecided")]
     pub relation: Relation,
     /// `vendor:name`, as a source has it.
     pub product: String,
@@ -83,10 +86,10 @@ pub struct SupportRequest {
 }
 
 /// The connections of a model's units.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ModelTraffic {
     /// Start of the period.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub since: Time,
     /// Number of units.
     pub units: usize,
@@ -101,10 +104,11 @@ pub struct ModelTraffic {
 }
 
 /// One kind of connection.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ModelConnection {
     /// `outbound` if the unit opens it, or else `inbound`.
-    pub direction: &'static str,
+    #[schema(value_type = String, example = "inbound")]
+    pub direction: FlowDirection,
     /// Such as `hl7 tcp/2575`.
     pub service: String,
     /// The name or address of an external host, or the class of an internal one.
@@ -123,21 +127,22 @@ pub struct ModelConnection {
 }
 
 /// The effect of one site's rules on a connection.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct PolicyOutcome {
     /// Policy name.
     pub policy: String,
     /// Site.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Whether these rules are deployed, rather than only simulated or approved.
     pub deployed: bool,
     /// `blocked`, `allowed`, or `check` if the service is allowed only to other hosts.
-    pub outcome: &'static str,
+    #[schema(value_type = String, example = "blocked")]
+    pub outcome: Outcome,
 }
 
 /// A model's units, advisories, recalls and SBOMs.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 pub struct ModelReview {
     /// Manufacturer, as given or as the units have it.
     pub vendor: Option<String>,
@@ -176,7 +181,7 @@ pub struct ModelReview {
 }
 
 /// The units of a model with one firmware at one site.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ModelUnits {
     /// Site.
     pub site: String,
@@ -187,7 +192,7 @@ pub struct ModelUnits {
 }
 
 /// An advisory that names a model.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ModelAdvisory {
     /// Advisory ID.
     pub id: String,
@@ -201,7 +206,5 @@ pub struct ModelAdvisory {
     pub fixed_version: Option<String>,
     /// The worst status of each firmware, before any disposition.
     #[schema(value_type = BTreeMap<String, String>)]
-    pub versions: BTreeMap<String, &'static str>,
-    #[serde(skip)]
-    pub worst: BTreeMap<String, Standing>,
+    pub versions: BTreeMap<String, Standing>,
 }

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use serde::Serialize;
-use wardmesh_vulnerabilities::exposures::Relation;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
+use crate::sets::Relation;
 
 use crate::members::Time;
 
 /// The products that a model is, or may be.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 pub struct ModelProducts {
     /// Manufacturer, as given or as the units have it.
     pub vendor: Option<String>,
@@ -29,17 +29,17 @@ pub struct ModelProducts {
     /// The author of the latest decision.
     pub decided_by: Option<String>,
     /// Its time.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub decided_at: Option<Time>,
 }
 
 /// A source's product for one model.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ModelProduct {
     /// `vendor:name`.
     pub product: String,
     /// `is`, `is_not`, `imported` or `undecided`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "undecided")]
     pub relation: Relation,
     /// Whether it is probably the model or its firmware. While undecided, it may keep the model from being `checked`.
     pub strong: bool,

@@ -1,11 +1,11 @@
 //! Recalls.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 
 /// An FDA device recall.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Recall)]
 pub struct RecallView {
     /// FDA recall number.
@@ -33,7 +33,7 @@ pub struct RecallView {
 }
 
 /// The result of a recall import.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct RecallsImported {
     /// Number of records added or updated.
     pub imported: usize,

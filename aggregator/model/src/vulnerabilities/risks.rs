@@ -2,27 +2,28 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{DeviceId, SiteId};
-use wardmesh_vulnerabilities::exposures::Urgency;
-use wardmesh_vulnerabilities::risk::{Kind, Remedy};
 
 use crate::ToSchema;
 use crate::inventory::device_row::{InEffect, RiskView};
 use crate::members::Time;
+use crate::sets::RemedyKind;
+use crate::sets::Urgency;
 use crate::work::items::ActionWork;
+use std::borrow::Cow;
 
 /// The change of one site's rates, in percentage points. A change is null if either day had no such device.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct SiteChange {
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Time of the earliest measurement of the last 30 days.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub since: Time,
     /// Time of the latest hourly measurement.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub until: Time,
     /// Medical devices without a known model.
     pub without_model: Option<i64>,
@@ -44,7 +45,7 @@ pub struct RiskDay {
     /// UTC date.
     pub date: String,
     /// Time of the day's last measurement; null for today, which is computed for each request.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub measured_at: Option<Time>,
     /// Devices seen on the network, without external hosts.
     pub devices: u64,
@@ -57,7 +58,7 @@ pub struct RiskDay {
 }
 
 /// A device in the risk ranking.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 pub struct RankedDevice<'a> {
     /// Device ID; null if `seen` is false.
     #[schema(value_type = Option<String>)]
@@ -75,19 +76,19 @@ pub struct RankedDevice<'a> {
     /// Device class.
     pub class: Option<String>,
     /// Manufacturer.
-    pub vendor: Option<&'a str>,
+    pub vendor: Option<Cow<'a, str>>,
     /// Model name.
-    pub model: Option<&'a str>,
+    pub model: Option<Cow<'a, str>>,
     /// Firmware version.
-    pub firmware: Option<&'a str>,
+    pub firmware: Option<Cow<'a, str>>,
     /// Serial number.
-    pub serial: Option<&'a str>,
+    pub serial: Option<Cow<'a, str>>,
     /// Hospital asset tag.
-    pub asset_tag: Option<&'a str>,
+    pub asset_tag: Option<Cow<'a, str>>,
     /// Physical location, or else the care area.
-    pub location: Option<&'a str>,
+    pub location: Option<Cow<'a, str>>,
     /// Sites of the device.
-    pub sites: Vec<&'a str>,
+    pub sites: Vec<Cow<'a, str>>,
     /// Risk score and its reasons.
     pub risk: RiskView,
     /// The values that lists and pages show.
@@ -95,21 +96,23 @@ pub struct RankedDevice<'a> {
     /// Remedies, the most effective first.
     pub actions: Vec<String>,
     /// The same remedies, with their kinds.
+    #[serde(default)]
+    #[schema(required = true)]
     pub remedies: Vec<DeviceRemedy>,
 }
 
 /// One remedy for one device.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 pub struct DeviceRemedy {
     /// As in `/risks/actions`.
-    #[schema(value_type = String)]
-    pub kind: Kind,
+    #[schema(value_type = String, example = "update")]
+    pub kind: RemedyKind,
     /// The instruction, with the display name of its rule.
     pub display_title: String,
 }
 
 /// A remedy and the devices that need it.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 pub struct RankedAction {
     /// The instruction.
     pub action: String,
@@ -117,8 +120,8 @@ pub struct RankedAction {
     pub key: String,
     /// `update`, `mitigate`, `verify`, `investigate`, `replace`, `disable`, `encrypt`, `block_inbound`
     /// or `restrict_outbound`.
-    #[schema(value_type = String)]
-    pub kind: Kind,
+    #[schema(value_type = String, example = "update")]
+    pub kind: RemedyKind,
     /// The product, operating system, protocol or rule; empty for internet access.
     pub subject: String,
     /// The version to update to.
@@ -132,6 +135,8 @@ pub struct RankedAction {
     /// The instruction without the number of devices.
     pub title: String,
     /// `title` with the display name of its rule.
+    #[serde(default)]
+    #[schema(required = true)]
     pub display_title: String,
     /// Points of risk that this action alone removes, summed over the devices.
     pub reduction: u64,
@@ -152,7 +157,4 @@ pub struct RankedAction {
     pub examples: Vec<String>,
     /// The open work items for it, or for one of its advisories.
     pub work: Vec<ActionWork>,
-    #[serde(skip)]
-    #[schema(ignore)]
-    pub remedy: Remedy,
 }

@@ -1,13 +1,13 @@
 //! Software bills of materials.
 
-use serde::Serialize;
-use wardmesh_domain::state::vulnerabilities::publications::ProductStatus;
-use wardmesh_vulnerabilities::exposures::Gap;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
+use crate::sets::Gap;
+use crate::sets::ProductStatus;
 
 /// An SBOM and the equipment that it describes.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Sbom)]
 pub struct SbomRow {
     /// SBOM ID, derived from vendor, model and firmware.
@@ -29,7 +29,7 @@ pub struct SbomRow {
 }
 
 /// The stored SBOM after an import.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct SbomImported {
     #[serde(flatten)]
     pub row: SbomRow,
@@ -70,7 +70,7 @@ pub struct VexStatement {
     /// CVE or other vulnerability ID.
     pub vulnerability: String,
     /// `affected`, `under_investigation`, `unknown`, `fixed` or `not_affected`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "fixed")]
     pub status: ProductStatus,
     /// Component reference; empty for the whole product.
     pub target: String,

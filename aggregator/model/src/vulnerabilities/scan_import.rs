@@ -1,17 +1,17 @@
 //! The result of importing a scanner's report.
 
-use serde::Serialize;
-use wardmesh_inventory::scanner_exports::Scanner;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
+use crate::sets::Scanner;
 
 /// Result of the import of a scanner's report.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ImportedScan {
     /// Whether this was a dry run that changed nothing.
     pub dry_run: bool,
     /// `nessus` (also for Tenable's other products), `qualys` or `greenbone`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "nessus")]
     pub scanner: Scanner,
     /// Number of devices that the report's hosts were joined to.
     pub matched: usize,

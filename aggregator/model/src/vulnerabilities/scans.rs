@@ -17,12 +17,12 @@ pub struct ScannerResults {
     /// Number of hosts whose results wait for their devices.
     pub waiting: usize,
     /// Time of the oldest result.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub oldest: Option<Time>,
     /// Time of the latest result.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub latest: Option<Time>,
     /// Time of the latest import that changed them.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub imported_at: Time,
 }

@@ -1,17 +1,17 @@
 //! Recent activity.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
 use crate::members::Time;
 
 /// One change.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Activity)]
 pub struct ActivityView {
     /// Time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// The author's name in the audit log.
     pub by: String,
@@ -22,7 +22,8 @@ pub struct ActivityView {
     /// The title or name of what was changed.
     pub title: String,
     /// `finding`, `device` or `work`; null for anything else.
-    pub kind: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub kind: Option<ActivityKind>,
     /// The ID of that finding, device or work item.
     pub subject: Option<String>,
     /// Further values of the change.
@@ -34,4 +35,8 @@ pub struct ActivityView {
     pub sites: Vec<SiteId>,
     /// The ID for `/changes`, while the change can be undone.
     pub change: Option<u64>,
+}
+
+wardmesh_common::closed_set! {
+    pub enum ActivityKind { Finding = "finding", Device = "device", Work = "work" }
 }

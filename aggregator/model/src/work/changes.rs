@@ -1,12 +1,12 @@
 //! Changes that can be undone.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 use crate::members::Time;
 
 /// A change of labels or findings.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = RecentChange)]
 pub struct ChangeView {
     /// The applied index that the change's response had in its header.
@@ -16,7 +16,7 @@ pub struct ChangeView {
     /// Author.
     pub by: String,
     /// Time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// Whether it was undone.
     pub undone: bool,

@@ -9,7 +9,7 @@ use crate::ToSchema;
 use crate::inventory::device_row::RiskView;
 
 /// A figure's value now and earlier. An earlier one is null if it was not measured.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 pub struct FigureValues {
     /// The present value; null for a median of nothing.
     pub value: Option<u64>,
@@ -25,13 +25,13 @@ pub struct FigureValues {
 }
 
 /// One headline figure.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Figure)]
 pub struct FigureView {
     /// Its name in the history, such as `vulnerable`.
-    pub key: &'static str,
+    pub key: String,
     /// Its name for people.
-    pub title: &'static str,
+    pub title: String,
     /// The console page that lists what it counts.
     pub list: String,
     /// Whether it is a part of `medical_devices`.
@@ -71,19 +71,20 @@ pub struct FigureImport {
 }
 
 /// A device that a figure counts now or counted a week ago, but not both.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct FigureChange {
     /// Device ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "dev_01JGZ8K3M5N7P9Q1R3S5T7V9WX")]
     pub id: DeviceId,
     /// `added` if the figure counts it now, else `removed`.
-    pub change: &'static str,
+    #[schema(value_type = String, example = "added")]
+    pub change: Movement,
     /// Its present state; null if it was deleted or has left the caller's sites.
     pub device: Option<ChangedDevice>,
 }
 
 /// The present state of a device behind a change.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ChangedDevice {
     /// Display name.
     pub name: String,
@@ -100,4 +101,8 @@ pub struct ChangedDevice {
     pub retired: bool,
     /// Risk score and its reasons.
     pub risk: RiskView,
+}
+
+wardmesh_common::closed_set! {
+    pub enum Movement { Added = "added", Removed = "removed" }
 }

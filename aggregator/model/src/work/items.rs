@@ -4,15 +4,17 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{DeviceId, SiteId};
-use wardmesh_domain::state::detection::findings::Severity;
-use wardmesh_domain::state::detection::work::{Progress, Task};
 
 use crate::ToSchema;
 use crate::members::{Change, Time, given};
+use crate::sets::Disposition;
+use crate::sets::Progress;
+use crate::sets::Severity;
+use crate::sets::Urgency;
 use crate::work::tickets::TicketView;
 
 /// A task with an owner and a due date.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = WorkItem)]
 pub struct WorkView {
     /// Its number.
@@ -20,7 +22,8 @@ pub struct WorkView {
     /// Title.
     pub title: String,
     /// `advisory`, `recall`, `remedy`, `finding` or `selection`.
-    pub kind: &'static str,
+    #[schema(value_type = String, example = "advisory")]
+    pub kind: WorkKind,
     /// The ID of the advisory, recall or finding, or the key of the remedy.
     pub subject: String,
     /// Its sites; empty for all.
@@ -30,21 +33,20 @@ pub struct WorkView {
     #[schema(value_type = BTreeSet<String>)]
     pub open_sites: BTreeSet<SiteId>,
     /// Severity. It sets the default due date of work without an urgency.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "low")]
     pub severity: Severity,
     /// `now`, `soon` or `routine`: that of its action or advisory. Null if it is closed, or addresses no open vulnerability.
-    pub urgency: Option<&'static str>,
-    /// Set while it is open.
-    #[serde(skip)]
-    pub task: Option<Task>,
+    #[schema(value_type = Option<String>)]
+    pub urgency: Option<Urgency>,
     /// `open`, `overdue` or `closed`.
-    pub status: &'static str,
+    #[schema(value_type = String, example = "open")]
+    pub status: WorkStatus,
     /// Responsible person or team.
     pub owner: Option<String>,
     /// The name of that person or team; null if the owner is unknown or disabled.
     pub owner_name: Option<String>,
     /// Due time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub due: Time,
     /// Number of a ticket in another system.
     pub ticket: Option<String>,
@@ -67,30 +69,31 @@ pub struct WorkView {
     /// Notes, oldest first.
     pub notes: Vec<WorkNote>,
     /// Creation time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub created_at: Time,
     /// Creator.
     pub created_by: String,
     /// Closing time.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub closed_at: Option<Time>,
     /// The caller lacks some of its sites, and can only mark its own units.
     pub read_only: bool,
 }
 
 /// The open work item of an action.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ActionWork {
     /// Its number.
     pub id: u64,
     /// `open` or `overdue`.
-    pub status: &'static str,
+    #[schema(value_type = String, example = "open")]
+    pub status: WorkStatus,
     /// Responsible person or team.
     pub owner: Option<String>,
     /// The name of that person or team.
     pub owner_name: Option<String>,
     /// Due time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub due: Time,
     /// Units that count.
     pub total: usize,
@@ -99,10 +102,10 @@ pub struct ActionWork {
 }
 
 /// A note on a work item.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct WorkNote {
     /// Time.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// Author.
     pub by: String,
@@ -111,7 +114,7 @@ pub struct WorkNote {
 }
 
 /// A decision to accept or mitigate an exposure.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Acceptance)]
 pub struct AcceptanceView {
     /// Its ID.
@@ -119,9 +122,11 @@ pub struct AcceptanceView {
     /// Advisory ID.
     pub advisory: String,
     /// `accepted` or `mitigated`.
-    pub state: &'static str,
+    #[schema(value_type = String, example = "accepted")]
+    pub state: Disposition,
     /// `device`, `model`, or `listed` for equipment that no sensor has seen.
-    pub scope: &'static str,
+    #[schema(value_type = String, example = "device")]
+    pub scope: AcceptanceScope,
     /// Device ID, for the scope `device`.
     #[schema(value_type = Option<String>)]
     pub device: Option<DeviceId>,
@@ -135,10 +140,10 @@ pub struct AcceptanceView {
     /// Who decided.
     pub by: String,
     /// When.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// Expiry; null for none.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub until: Option<Time>,
     /// Whether it has expired.
     pub expired: bool,
@@ -211,7 +216,7 @@ pub struct WorkUpdate {
 }
 
 /// The deadlines for flaws, and how well work has met its due dates.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 #[schema(as = Deadlines)]
 pub struct DeadlinesView {
     /// Days for the urgency `now`.
@@ -252,7 +257,7 @@ pub struct NewTicket {
 }
 
 /// One device or listed unit of a work item.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = WorkUnit)]
 pub struct UnitView {
     /// Device ID, or an ID that starts with `asset_` if `seen` is false.
@@ -262,16 +267,17 @@ pub struct UnitView {
     /// Display name.
     pub name: String,
     /// Site.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// `open`, `fixed` (it reports a fixed version), `done` (by a person or a list), `deferred` or `removed`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "open")]
     pub state: Progress,
     /// Why it has that state.
     pub reason: Option<String>,
     /// The person who set the state.
     pub by: Option<String>,
     /// When the state was set.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// Current firmware.
     pub firmware: Option<String>,
@@ -284,9 +290,21 @@ pub struct UnitView {
     /// Switch and port, or access point.
     pub attachment: Option<String>,
     /// When a sensor last saw it.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub last_seen: Option<Time>,
     /// Starts of two-hour windows in which it was observed idle in the last four weeks, such as `Tue 03:00`. Empty if none is known.
     /// Confirm at the bedside.
     pub idle: Vec<String>,
+}
+
+wardmesh_common::closed_set! {
+    pub enum WorkKind {
+        Advisory = "advisory",
+        Recall = "recall",
+        Remedy = "remedy",
+        Finding = "finding",
+        Selection = "selection",
+    }
+    pub enum WorkStatus { Open = "open", Overdue = "overdue", Closed = "closed" }
+    pub enum AcceptanceScope { Device = "device", Model = "model", Listed = "listed" }
 }

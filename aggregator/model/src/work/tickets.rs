@@ -1,18 +1,19 @@
 //! Tickets in other systems.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 use crate::members::Time;
 
 /// A ticket in another system.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Ticket)]
 pub struct TicketView {
     /// Name of its connector.
     pub connector: String,
     /// `waiting`, `unconfirmed` after an unanswered request, `rejected`, `open`, `closed` or `missing`.
-    pub state: &'static str,
+    #[schema(value_type = String, example = "waiting")]
+    pub state: TicketState,
     /// The state in words, such as `closed there, not yet seen fixed`.
     pub summary: String,
     /// Its number.
@@ -26,15 +27,26 @@ pub struct TicketView {
     /// Whether a person can ask for another in its place.
     pub replaceable: bool,
     /// Time at which it was last read.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub checked_at: Option<Time>,
 }
 
 /// The tickets of a work item or a finding.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct Tickets {
     /// At most one for each connector.
     pub tickets: Vec<TicketView>,
     /// The connectors at which the caller can still make one.
     pub connectors: Vec<String>,
+}
+
+wardmesh_common::closed_set! {
+    pub enum TicketState {
+        Waiting = "waiting",
+        Unconfirmed = "unconfirmed",
+        Rejected = "rejected",
+        Open = "open",
+        Closed = "closed",
+        Missing = "missing",
+    }
 }

@@ -1,12 +1,14 @@
 //! Saved views.
 
 use serde::{Deserialize, Serialize};
-use wardmesh_domain::state::detection::sinks::SinkType;
-use wardmesh_domain::state::detection::views::Listing;
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::Listings;
 use crate::members::Time;
+use crate::sets::Listing;
+use crate::sets::SinkType;
+use crate::sets::Topic;
 
 /// The settings of a view.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -35,13 +37,13 @@ pub struct NewView {
 }
 
 /// A saved view.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = SavedView)]
 pub struct ViewView {
     /// Unique name.
     pub name: String,
     /// `devices`, `findings` or `report`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "devices")]
     pub list: Listing,
     /// Filters, order and columns.
     pub query: String,
@@ -58,21 +60,22 @@ pub struct ViewView {
     /// Whether it notifies when a device enters it.
     pub notify: bool,
     /// Time of the latest scheduled delivery.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub sent_at: Option<Time>,
     /// Why it is not being delivered.
     pub error: Option<String>,
 }
 
 /// A sink that carries work items or views.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct WorkSink {
     /// Its name.
     pub name: String,
     /// Its type, such as `email`.
     #[serde(rename = "type")]
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "webhook")]
     pub kind: SinkType,
     /// Which of the topics `work`, `views` and `assignments` it has.
-    pub topics: Vec<&'static str>,
+    #[schema(value_type = Vec<String>)]
+    pub topics: Vec<Topic>,
 }

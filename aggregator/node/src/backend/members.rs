@@ -1,8 +1,7 @@
 //! Converts membership changes and their errors between the API's types and those of consensus.
 
-use wardmesh_query::backend::{
-    ChangeFailure, ChangeFault, MemberChange, MemberChanged, MemberRole,
-};
+use wardmesh_model::system::members::MemberRole;
+use wardmesh_query::backend::{ChangeFailure, ChangeFault, MemberChange, MemberChanged};
 use wardmesh_raft::consensus::{Change, ChangeError, Changed, Consensus, Role};
 
 /// Performs a membership change through consensus.

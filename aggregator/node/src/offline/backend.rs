@@ -10,10 +10,11 @@ use wardmesh_common::id::{NodeId, TenantId};
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_inventory::profiling::Library;
+use wardmesh_model::envelope::Consistency;
 use wardmesh_query::backend::{
-    Backend, Backup, ChangeFailure, ChangeFault, Check, ClusterStatus, Consistency, EventsError,
-    Founded, Freshness, InitError, InitRequest, MemberChange, MemberChanged, MemberStatus,
-    ProposeError, ReadError, Reading,
+    Backend, Backup, ChangeFailure, ChangeFault, Check, ClusterStatus, EventsError, Founded,
+    Freshness, InitError, InitRequest, MemberChange, MemberChanged, MemberStatus, ProposeError,
+    ReadError, Reading,
 };
 use wardmesh_store::rollups::Rollups;
 use wardmesh_store::{EventPage, EventQuery, EventRef, StoredEvent};

@@ -3,6 +3,7 @@
 use ipnet::IpNet;
 use std::time::Duration;
 use wardmesh_domain::state::resources::sessions::Session;
+use wardmesh_model::sets::SignInMethod;
 
 use super::AccountKey;
 
@@ -56,6 +57,7 @@ impl SignInSettings {
 
     /// The idle limit of a session. Fifteen minutes is within that of NIST SP 800-63B at every level.
     pub fn idle_limit(&self, session: &Session) -> Option<Duration> {
-        self.idle_timeout.or((session.method() == "password").then_some(Duration::from_mins(15)))
+        self.idle_timeout
+            .or((session.method() == SignInMethod::Password).then_some(Duration::from_mins(15)))
     }
 }

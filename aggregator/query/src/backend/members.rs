@@ -1,6 +1,7 @@
 //! Changes of who is a member and who leads, as the routes ask for them.
 
 use wardmesh_common::id::NodeId;
+use wardmesh_model::system::members::MemberRole;
 
 use super::Member;
 
@@ -45,32 +46,6 @@ impl MemberChange {
             Self::Replace { node, address } => format!("replace {node} with {address}"),
             Self::Transfer(None) => "transfer the lead".to_owned(),
             Self::Transfer(Some(node)) => format!("transfer the lead to {node}"),
-        }
-    }
-}
-
-/// How a member stands after a change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MemberRole {
-    /// It votes.
-    Voter,
-    /// It receives the log and does not vote (yet).
-    Learner,
-    /// It is out for good.
-    Removed,
-    /// It leads.
-    Leader,
-}
-
-impl MemberRole {
-    /// The word in the API.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Voter => "voter",
-            Self::Learner => "learner",
-            Self::Removed => "removed",
-            Self::Leader => "leader",
         }
     }
 }

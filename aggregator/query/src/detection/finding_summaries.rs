@@ -12,6 +12,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_detection::findings::{FindingFacts, has_parts};
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::findings::Finding;
+use wardmesh_model::detection::findings::Involvement;
 
 use crate::access::principal::Principal;
 use crate::derived::{Pin, Recipe, Version, scope_key};
@@ -41,7 +42,7 @@ pub(crate) struct Campaign {
     pub linked: Vec<FindingId>,
     pub first_parts: Vec<FindingId>,
     pub facts: FindingFacts,
-    pub involved: HashMap<DeviceId, &'static str>,
+    pub involved: HashMap<DeviceId, Involvement>,
 }
 
 struct Text {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use wardmesh_connectors::clickhouse::coverage::{self, Cause, Missing};
 use wardmesh_connectors::clickhouse::{KeyFilter, Recall, Recalled};
 use wardmesh_detection::hunts::end_of;
-use wardmesh_model::detection::history::MissingPeriod;
+use wardmesh_model::detection::history::{MissingPeriod, MissingReason};
 use wardmesh_store::{EventQuery, EventRef, Store, StoredEvent};
 
 use crate::access::principal::Principal;
@@ -15,7 +15,16 @@ use crate::format::{time, time_of};
 use crate::{Error, ErrorKind, QueryApi, aside};
 
 pub fn missing_period(Missing { from, until, cause }: Missing) -> MissingPeriod {
-    MissingPeriod { from: time_of(from), until: time(until), reason: cause.as_str() }
+    MissingPeriod { from: time_of(from), until: time(until), reason: reason_of(cause) }
+}
+
+const fn reason_of(cause: Cause) -> MissingReason {
+    match cause {
+        Cause::Unavailable => MissingReason::Unavailable,
+        Cause::Incomplete => MissingReason::Incomplete,
+        Cause::NotStored => MissingReason::NotStored,
+        Cause::Expired => MissingReason::Expired,
+    }
 }
 
 impl QueryApi {
@@ -84,7 +93,7 @@ impl QueryApi {
         let (None, Some(period)) = (&event, fault) else { return Ok(event) };
         let detail = format!(
             "Event {at} has left the archive, and the history in ClickHouse is {} from {} until {}.",
-            period.cause.as_str(),
+            reason_of(period.cause),
             time(period.from.unwrap_or_default()),
             time(period.until)
         );

@@ -11,7 +11,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::inventory::evidence::{Criticality, Lifecycle};
 use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_inventory::cmms::service::{IN_SERVICE, LEAVING, OUT_OF_SERVICE};
-use wardmesh_vulnerabilities::risk::{Kind, LEVELS};
+use wardmesh_vulnerabilities::risk::{Kind, LEVELS, RiskLevel};
 
 use crate::format::deadline;
 use crate::inventory::device_search::{Attribute, DEVICES, Filter, Test, UNKNOWN};
@@ -168,8 +168,7 @@ pub fn check_only_seen(parameters: &Parameters<'_>, purpose: &str) -> Result<(),
 }
 
 pub fn remedy(key: &str) -> Result<String, Error> {
-    let is_known =
-        key.split_once(':').is_some_and(|(kind, _)| Kind::ALL.iter().any(|one| one.1 == kind));
+    let is_known = key.split_once(':').is_some_and(|(kind, _)| Kind::WORDS.contains(&kind));
     let cause = || format!("'{key:.80}' is not the key of a remedy, such as encrypt:DICOM");
     is_known.then(|| key.to_owned()).ok_or_else(|| Error::parameter("remedy", cause()))
 }
@@ -240,11 +239,11 @@ fn test(attribute: Attribute, value: &str) -> Result<Test, String> {
 }
 
 fn scores(text: &str) -> Result<RangeInclusive<u8>, Error> {
-    let level = LEVELS.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(text));
+    let level = LEVELS.into_iter().find(|(name, _)| name.as_str().eq_ignore_ascii_case(text));
     let (least, most) = text.split_once('-').unwrap_or((text, "100"));
     let range = level.map(|one| one.1).or_else(|| Some(least.parse().ok()?..=most.parse().ok()?));
     range.filter(|range| !range.is_empty() && *range.end() <= 100).ok_or_else(|| {
-        let levels = LEVELS.map(|one| one.0).join(", ");
+        let levels = RiskLevel::WORDS.join(", ");
         let cause = format!(
             "'{text:.80}' is not a score from 0 to 100, a range such as 20-60 or a level ({levels})"
         );

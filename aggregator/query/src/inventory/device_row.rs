@@ -1,5 +1,6 @@
 //! A device as a list shows it: its distinguishing fields, within a size limit.
 
+use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::net::IpAddr;
 
@@ -46,33 +47,36 @@ pub fn device_row_of<'a>(
         seen,
         service,
         sharing: AddressSharing::default(),
-        class: device.value(Field::Class),
-        vendor: device.value(Field::Vendor),
+        class: device.value(Field::Class).map(Cow::from),
+        vendor: device.value(Field::Vendor).map(Cow::from),
         display_name: display_name(device),
-        model: device.value(Field::Model),
-        category: device.category().map(Category::as_str),
-        os: device.os(),
-        firmware: device.firmware(),
-        serial: device.value(Field::Serial),
-        asset_tag: device.value(Field::AssetTag),
-        name: device.value(Field::Name),
-        location: around.label(device, Field::Location),
+        model: device.value(Field::Model).map(Cow::from),
+        category: device.category().map(Category::as_str).map(Cow::from),
+        os: device.os().map(Cow::from),
+        firmware: device.firmware().map(Cow::from),
+        serial: device.value(Field::Serial).map(Cow::from),
+        asset_tag: device.value(Field::AssetTag).map(Cow::from),
+        name: device.value(Field::Name).map(Cow::from),
+        location: around.label(device, Field::Location).map(Cow::from),
         attachment: around.attachment.map(attachment_view),
-        tags: around.tags.iter().copied().collect(),
-        fields: around.fields.clone(),
-        criticality: device.value(Field::Criticality),
-        lifecycle: device.value(Field::Lifecycle),
-        sites: device.sites.iter().map(|presence| presence.site.as_str()).collect(),
+        tags: around.tags.iter().copied().map(Cow::from).collect(),
+        fields: around.fields.iter().map(|(&name, &value)| (name.into(), value.into())).collect(),
+        criticality: device.value(Field::Criticality).map(Cow::from),
+        lifecycle: device.value(Field::Lifecycle).map(Cow::from),
+        sites: device.sites.iter().map(|presence| presence.site.as_str().into()).collect(),
         macs: device.macs().collect(),
         ips: addresses.into_iter().map(|address| address.ip).collect(),
-        hostnames: device.hostnames(),
-        ae_titles: device.ae_titles(),
-        unit_id: unit_id(device).filter(|_| seen),
+        hostnames: device.hostnames().into_iter().map(Cow::from).collect(),
+        ae_titles: device.ae_titles().into_iter().map(Cow::from).collect(),
+        unit_id: unit_id(device).filter(|_| seen).map(Cow::from),
         more: false,
         router: device.router,
         external: device.is_external(),
         network: network.map(|network| network.prefix.to_string()),
-        zone: network.map(|network| network.zone.as_str()).filter(|zone| !zone.is_empty()),
+        zone: network
+            .map(|network| network.zone.as_str())
+            .filter(|zone| !zone.is_empty())
+            .map(Cow::from),
         first_seen: seen.then_some(Time(device.first_seen)),
         last_seen: seen.then_some(Time(device.last_seen)),
         events: device.events,
@@ -95,10 +99,10 @@ fn cut_device_row<'a>(row: &mut DeviceRow<'a>) {
         let longest = lists.iter().enumerate().max_by_key(|(_, count)| **count);
         let Some((at, 2..)) = longest.map(|(at, count)| (at, *count)) else { return };
         let left_out = match at {
-            0 => row.sites.pop().map(quoted),
+            0 => row.sites.pop().as_deref().map(quoted),
             1 => row.ips.pop().map(shown),
-            2 => row.hostnames.pop().map(quoted),
-            _ => row.ae_titles.pop().map(quoted),
+            2 => row.hostnames.pop().as_deref().map(quoted),
+            _ => row.ae_titles.pop().as_deref().map(quoted),
         };
         row.more = true;
         length -= left_out.unwrap_or(length);
@@ -107,17 +111,18 @@ fn cut_device_row<'a>(row: &mut DeviceRow<'a>) {
 
 /// Bytes that count towards [`ROW_LENGTH_MAX`], or a few more.
 fn row_length<'a>(row: &DeviceRow<'a>) -> usize {
-    let words = [row.class, row.vendor, row.model].into_iter().flatten();
-    let lists = [&row.sites, &row.hostnames, &row.ae_titles].into_iter().flatten().copied();
-    let texts: usize = words.chain(lists).map(quoted).sum();
+    let words = [&row.class, &row.vendor, &row.model].into_iter().flatten();
+    let lists = [&row.sites, &row.hostnames, &row.ae_titles].into_iter().flatten();
+    let texts: usize = words.chain(lists).map(|text| quoted(text)).sum();
     let macs = row.macs.len() * "\"00:00:00:00:00:00\",".len();
     let given = [
-        ("name", row.name),
-        ("location", row.location),
-        ("criticality", row.criticality),
-        ("lifecycle", row.lifecycle),
+        ("name", &row.name),
+        ("location", &row.location),
+        ("criticality", &row.criticality),
+        ("lifecycle", &row.lifecycle),
     ];
-    let given = given.into_iter().filter_map(|(key, value)| Some(quoted(key) + quoted(value?)));
+    let given =
+        given.into_iter().filter_map(|(key, value)| Some(quoted(key) + quoted(value.as_deref()?)));
     BARE_LENGTH
         + texts
         + macs
@@ -172,7 +177,7 @@ mod tests {
     fn no_risk() -> RiskView {
         RiskView {
             score: 0,
-            level: "low",
+            level: wardmesh_model::sets::RiskLevel::Low,
             reasons: Vec::new(),
             end_of_life: None,
             support_ends: None,

@@ -19,15 +19,16 @@ use wardmesh_inventory::cmms::matching::Known;
 use wardmesh_inventory::cmms::supplement::{Dates, Details, Versions};
 use wardmesh_inventory::cmms::units::Units;
 use wardmesh_model::inventory::equipment_import::{ImportView, RowView, UsageView};
+use wardmesh_model::sets::RowStatus;
 
 use crate::access::principal::Principal;
-use crate::backend::Consistency;
 use crate::consistency::{RETRY, WAIT_DEFAULT};
 use crate::long_reads::visible_devices;
 use crate::propose::decided;
 use crate::requester::Requester;
 use crate::table::table_layout;
 use crate::{Error, ErrorKind, QueryApi, aside};
+use wardmesh_model::envelope::Consistency;
 
 mod parts;
 
@@ -49,6 +50,13 @@ pub enum Removals {
     None,
 }
 
+/// The result of an import.
+pub struct Imported {
+    pub view: ImportView,
+    /// The entries that the file lacks, and that [`Removals::FewOrKeep`] kept.
+    pub kept: Vec<String>,
+}
+
 /// Imports a file. Returns a log index that includes the changes, and the result.
 pub async fn run(
     api: &QueryApi,
@@ -56,7 +64,7 @@ pub async fn run(
     request: Request,
     bytes: bytes::Bytes,
     removals: Removals,
-) -> Result<(u64, ImportView), Error> {
+) -> Result<(u64, Imported), Error> {
     // This node may not have the latest list yet, or the latest devices.
     let current = api.backend.ready_to_read(Consistency::Linearizable).await;
     current.map_err(|cause| api.unready(&cause))?;
@@ -65,11 +73,11 @@ pub async fn run(
     let units = api.units(asked).await?;
     let (packs, reader, principal) =
         (api.packs(asked).await?, api.clone(), asked.principal.clone());
-    let (view, intents) = aside(move || {
+    let (imported, intents) = aside(move || {
         request.prepare(&reader, &principal, &packs.knowledge, &units, &bytes, removals)
     })
     .await??;
-    Ok((commit_list(api, asked, intents).await?, view))
+    Ok((commit_list(api, asked, intents).await?, imported))
 }
 
 /// The options of an import.
@@ -95,7 +103,7 @@ impl Request {
         units: &Units,
         bytes: &[u8],
         removals: Removals,
-    ) -> Result<(ImportView, Vec<Intent>), Error> {
+    ) -> Result<(Imported, Vec<Intent>), Error> {
         let (state, tenant) = (|| api.view_of(principal), &principal.tenant);
         let sites: Vec<_> =
             state().sites().map(|site| (site.id.clone(), site.title.clone())).collect();
@@ -172,8 +180,9 @@ impl Request {
             }
             layout.remarks.push(format!("{lost}: the import removes the stored values"));
         }
-        let [matched, unmatched, refused] = ["matched", "unmatched", "refused"]
-            .map(|status| lines.iter().filter(|line| line.status() == status).count());
+        let [matched, unmatched, refused] =
+            [RowStatus::Matched, RowStatus::Unmatched, RowStatus::Refused]
+                .map(|status| lines.iter().filter(|line| line.status() == status).count());
         let remarked = lines.iter().filter(|line| !line.remarks.is_empty()).count();
         let rows = select_rows(&lines, self.max_rows);
         let (annotated, values) = changed_values(&lines, |key| state().listed_values(key));
@@ -232,7 +241,6 @@ impl Request {
             updated: plan.updated,
             unchanged: plan.unchanged,
             annotated,
-            kept,
             needs_allow_removals: !losses.is_empty(),
             removed: plan.removed.len(),
             removed_entries,
@@ -242,7 +250,7 @@ impl Request {
             rows,
         };
         if self.dry_run {
-            return Ok((view, Vec::new()));
+            return Ok((Imported { view, kept }, Vec::new()));
         }
         let change = ListChange { site: self.site, ..template(&lists, tenant, &view.list) };
         let intents = [plan.intents(&change, room), cleared, values, supplements];
@@ -252,7 +260,7 @@ impl Request {
             &view.list,
             intents.into_iter().flatten().collect(),
         )?;
-        Ok((view, intents))
+        Ok((Imported { view, kept }, intents))
     }
 }
 
@@ -305,7 +313,7 @@ fn select_rows(lines: &[Line], most: usize) -> Vec<RowView> {
     let view = |line: &Line| RowView {
         line: line.line as u64,
         status: line.status(),
-        matched_by: line.matched_by,
+        matched_by: line.matched_by.map(str::to_owned),
         device: line.listed.device,
         errors: line.errors.clone(),
         remarks: line.remarks.clone(),

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::inventory::stake;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::inventory::attachments::Attachment;
@@ -15,6 +16,7 @@ use wardmesh_inventory::summary::display_name;
 use wardmesh_inventory::utilisation::{
     BEDSIDE, Calendar, DAYS, Load, Signal, Slot, WEEK_HOURS, is_observed_enough,
 };
+use wardmesh_model::inventory::impact::Dependence;
 use wardmesh_model::inventory::impact::{Affected, Impact};
 use wardmesh_model::inventory::utilisation::NamedUnit;
 use wardmesh_model::system::data_gaps::PeriodWithoutData;
@@ -175,7 +177,12 @@ fn reach(
             senders.insert(id);
         }
         if is_medical {
-            reach.add(&view, &device, knowledge, if is_attached { "attached" } else { "traffic" });
+            reach.add(
+                &view,
+                &device,
+                knowledge,
+                if is_attached { Dependence::Attached } else { Dependence::Traffic },
+            );
         } else if traits.generic || traits.category.is_none() {
             reach.unidentified += 1;
             if reach.unidentified_hosts.len() < LISTED_MAX {
@@ -190,7 +197,7 @@ fn reach(
         let Some(device) = counted(&view, id) else { continue };
         let class = device.value(Field::Class).unwrap_or_default();
         if knowledge.class(class).category == Some(Category::Medical) {
-            reach.add(&view, &device, knowledge, "reported");
+            reach.add(&view, &device, knowledge, Dependence::Reported);
         }
     }
     Ok(reach)
@@ -232,7 +239,7 @@ impl Reach {
         view: &View<'_>,
         device: &Device,
         knowledge: &Knowledge,
-        through: &'static str,
+        through: Dependence,
     ) {
         self.affected.push(Affected {
             device: named_unit(device),
@@ -372,7 +379,7 @@ pub async fn assess(
         let (medical_devices, life_support) =
             (devices.len(), devices.iter().filter(|one| one.life_support).count());
         devices.truncate(LISTED_MAX);
-        Ok(Impact {
+        let impact = Impact {
             name: subject.name,
             device: subject.device,
             at: time(at),
@@ -380,6 +387,7 @@ pub async fn assess(
             since: time(calendar.start(0)),
             medical_devices,
             life_support,
+            dependents: wardmesh_model::inventory::impact::Dependents::None,
             usually_in_use: rounded(loads[slot].in_use),
             unknown: loads[slot].unknown,
             quietest: windows(&calendar, &loads, medical_devices as u32, length),
@@ -390,8 +398,9 @@ pub async fn assess(
             without_data: subject.without_data,
             unplaced: if subject.is_network { reach.without_attachment } else { 0 },
             not_checked,
-            caution: BEDSIDE,
-        })
+            caution: BEDSIDE.to_owned(),
+        };
+        Ok(Impact { dependents: stake::dependents(&impact), ..impact })
     });
     answer.await?
 }

@@ -5,15 +5,10 @@
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::{Criticality, Field, Lifecycle};
 use wardmesh_domain::state::inventory::unseen::is_stand_in;
-use wardmesh_inventory::cmms::service::{Absence, IN_SERVICE, LEAVING, OUT_OF_SERVICE};
+use wardmesh_inventory::cmms::service::Absence;
 use wardmesh_inventory::summary::built_in;
+use wardmesh_model::inventory::device_row::EquipmentState;
 use wardmesh_vulnerabilities::exposures;
-
-const PLANNED: &str = "planned";
-const RETIRED: &str = "retired";
-
-/// The results of [`state`].
-pub const STATES: &[&str] = &[PLANNED, IN_SERVICE, LEAVING, OUT_OF_SERVICE, RETIRED];
 
 /// Whether a device supports life. A class as broad as `medical-device` does not tell.
 pub fn life_support(device: &Device) -> Option<bool> {
@@ -38,13 +33,13 @@ pub fn criticality(device: &Device) -> Option<Criticality> {
 }
 
 /// Whether a device is in service, by its lifecycle label and its present or coming absence.
-pub fn state(device: &Device, absence: Option<Absence<'_>>) -> &'static str {
+pub fn state(device: &Device, absence: Option<Absence<'_>>) -> EquipmentState {
     let is = |stage: Lifecycle| device.lifecycle() == stage.as_str();
     match absence {
-        _ if is(Lifecycle::Retired) => RETIRED,
-        _ if is(Lifecycle::Proposed) && is_stand_in(device.id) => PLANNED,
-        Some(absence) if absence.has_begun => OUT_OF_SERVICE,
-        Some(_) => LEAVING,
-        None => IN_SERVICE,
+        _ if is(Lifecycle::Retired) => EquipmentState::Retired,
+        _ if is(Lifecycle::Proposed) && is_stand_in(device.id) => EquipmentState::Planned,
+        Some(absence) if absence.has_begun => EquipmentState::OutOfService,
+        Some(_) => EquipmentState::Leaving,
+        None => EquipmentState::InService,
     }
 }

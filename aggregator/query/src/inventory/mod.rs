@@ -12,6 +12,7 @@ pub mod look_alikes;
 pub mod networks;
 pub mod questions;
 pub mod scoped_search;
+pub mod stake;
 pub mod summary;
 pub mod traffic;
 pub mod units;

@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_model::inventory::questions::QuestionKind;
 use wardmesh_segmentation::site::Site;
 
 pub mod administration;
@@ -50,7 +51,7 @@ pub enum Write {
 /// The part of a question that like subjects share.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Topic {
-    pub kind: &'static str,
+    pub kind: QuestionKind,
     pub text: String,
     /// Empty if the evidence favours no answer.
     pub proposed: String,

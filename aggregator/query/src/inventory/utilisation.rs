@@ -88,7 +88,7 @@ pub fn windows(
     length: usize,
 ) -> Vec<QuietWindow> {
     let view = |(start, load): (usize, Load)| QuietWindow {
-        day: DAYS[start / 24],
+        day: DAYS[start / 24].to_owned(),
         from: calendar.clock(start),
         to: calendar.clock(start + length),
         usually_in_use: rounded(load.in_use),

@@ -44,8 +44,8 @@ pub fn list_field(Path { name, label, kind, is_superseded, .. }: &Path) -> ListF
     ListField {
         name: name.clone(),
         label: label.clone(),
-        kind: kind.as_str(),
-        choices: kind.choices().to_vec(),
+        kind: kind.as_str().to_owned(),
+        choices: kind.choices().iter().map(ToString::to_string).collect(),
         superseded: is_superseded.then_some(true),
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_inventory::keys::key_of;
+use wardmesh_model::sets::RiskLevel;
 use wardmesh_vulnerabilities::exposures::{SharedExposure, Survey, Urgency};
 
 use super::{Job, ListQuery, Listed, Want};
@@ -33,7 +34,7 @@ crate::fields! { for<'a> |row: &'a Exposure<'a>|
         Cell::from(row.shared.standing.as_str()).also(row.shared.urgency.map(|_| "open"));
     "urgency" "Urgency" Level(&["routine", "soon", "now"]) => row.shared.urgency.map(Urgency::as_str);
     "priority" "Priority" Number => row.shared.priority;
-    "severity" "Severity" Level(&["none", "low", "medium", "high", "critical"]) => row.shared.hit.cvss.map(severity);
+    "severity" "Severity" Level(RiskLevel::WORDS) => row.shared.hit.cvss.map(|score| severity(score).as_str());
     "cvss" "CVSS" Number => row.shared.hit.cvss.filter(|_| !row.shared.is_letter()).map(cvss);
     "exploited" "Known exploited" Flag => row.shared.hit.is_exploited;
     "epss" "EPSS, %" Number => row.shared.advisory.likelihood.map(|millionths| f64::from(millionths / 100) / 100.0);

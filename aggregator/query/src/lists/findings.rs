@@ -10,6 +10,7 @@ use wardmesh_domain::state::detection::finding_devices::Role;
 use wardmesh_domain::state::detection::findings::{Finding, Status};
 use wardmesh_domain::state::detection::handling::Handling;
 use wardmesh_domain::state::detection::views::Listing;
+use wardmesh_model::detection::findings::HostPart;
 
 use super::{ListQuery, Listed, Want};
 use crate::inventory::device_search::Search;
@@ -53,8 +54,8 @@ crate::fields! { for<'a> |row: &'a Shown<'a>|
     "minutes_to_acknowledge" "Minutes to acknowledge" Number => row.handling().map(|one| row.minutes_until(one.acknowledged_at));
     "minutes_to_resolve" "Minutes to resolve" Number => row.handling().and_then(|one| Some(row.minutes_until(one.resolved_at?)));
     "device" "Device" Device => distinct(row.members(Role::Affected).chain(row.members(Role::Reached)));
-    "acting" "Acting" Device => distinct(row.ends("acting"));
-    "reached" "Reached" Device => distinct(row.ends("reached").chain(row.members(Role::Reached)));
+    "acting" "Acting" Device => distinct(row.ends(HostPart::Acting));
+    "reached" "Reached" Device => distinct(row.ends(HostPart::Reached).chain(row.members(Role::Reached)));
 }
 
 struct Shown<'a> {
@@ -108,7 +109,7 @@ impl Shown<'_> {
         self.view.members_of(self.finding, role).into_keys()
     }
 
-    fn ends(&self, wanted: &'static str) -> impl Iterator<Item = DeviceId> {
+    fn ends(&self, wanted: HostPart) -> impl Iterator<Item = DeviceId> {
         self.view
             .ends_of(self.finding)
             .into_iter()

@@ -2,7 +2,9 @@
 
 use wardmesh_domain::documents::Person;
 use wardmesh_domain::state::resources::credentials::Role;
+use wardmesh_model::access::people::PersonState;
 use wardmesh_model::access::people::PersonView;
+use wardmesh_model::sets::SignInMethod;
 
 use super::Job;
 use crate::access::people::row::person_view;
@@ -25,10 +27,10 @@ crate::fields! { for<'a> |row: &'a Shown<'a>|
     "name" "Person" Text => &row.person.name;
     "address" "E-mail address" Text => row.person.address.as_ref();
     "role" "Role" Keyword => Cell::from_iter(row.person.roles.iter().map(|role| role.as_str()));
-    "site" "Sites" Site => row.person.sites.as_ref().map_or_else(|| Cell::from(ALL_SITES).also(row.all_sites), Cell::from_iter);
+    "site" "Sites" Site => row.person.sites.as_ref().map_or_else(|| Cell::from(ALL_SITES).also(row.all_sites), |sites| sites.iter().map(|site| site.as_str()).collect());
     "team" "Teams" Text => Cell::from_iter(&row.person.teams);
-    "state" "Status" Choice(&["active", "invited", "needs-enrolment", "disabled", "joined"]) => row.person.state;
-    "single_sign_on" "Single sign-on" Flag => row.person.method == "oidc";
+    "state" "Status" Choice(PersonState::WORDS) => row.person.state.as_str();
+    "single_sign_on" "Single sign-on" Flag => row.person.method == SignInMethod::Oidc;
     "second_factor" "Second factor" Flag => row.person.second_factor;
     "last_sign_in" "Last sign-in" Time => row.person.last_sign_in.map(|at| at.0);
     "tokens" "Tokens" Number => row.person.live_tokens;

@@ -27,7 +27,7 @@ crate::fields! { for<'a> |rule: &'a PolicyRule|
     "id" "Rule ID" Text => format!("{}~{}", rule.policy.name, rule.position + 1);
     "policy" "Policy" Text => &rule.policy.name;
     "number" "Number" Number => rule.position + 1;
-    "kind" "Kind" Keyword => rule.policy.content.target.kind();
+    "kind" "Kind" Keyword => rule.policy.content.target.kind().as_str();
     "class" "Device class" Keyword => rule.policy.content.definition.class.as_ref();
     "action" "Action" Keyword => rule.entry().action.to_string();
     "direction" "Direction" Keyword => rule.entry().direction.to_string();

@@ -6,6 +6,8 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_domain::state::detection::views::Listing;
 use wardmesh_domain::state::detection::work::{Progress, Unit, WorkItem};
 use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_model::work::items::WorkStatus;
+use wardmesh_model::work::tickets::TicketState;
 
 use super::findings::{SEVERITIES, owner};
 use super::{ListQuery, Listed, Want};
@@ -15,7 +17,7 @@ use crate::parameters::Parameters;
 use crate::requester::Requester;
 use crate::view::Pinned;
 use crate::work::items::is_left_at;
-use crate::work::tickets::{Subject, TICKET_STATES};
+use crate::work::tickets::Subject;
 use crate::{Error, QueryApi};
 
 pub(super) static SCHEMA: Schema = Schema {
@@ -31,7 +33,7 @@ crate::fields! { for<'a> |row: &'a Shown<'a>|
     "device" "Device" Device => Cell::from_iter(row.devices()).and(row.unit.map(|unit| &unit.name));
     "work" "Work" Text => &row.item.title;
     "item" "Work number" Number => row.item.number;
-    "status" "Work status" Choice(&["open", "overdue", "closed"]) => Cell::from(row.status).also((row.status == "overdue").then_some("open"));
+    "status" "Work status" Choice(WorkStatus::WORDS) => Cell::from(row.status.as_str()).also((row.status == WorkStatus::Overdue).then_some("open"));
     "kind" "Kind of work" Keyword => row.item.task.origin.as_str();
     "state" "State" Choice(&["open", "deferred", "closed", "done", "fixed", "removed"]) => row.state();
     "severity" "Severity" Level(SEVERITIES) => row.item.task.severity.as_str();
@@ -40,7 +42,7 @@ crate::fields! { for<'a> |row: &'a Shown<'a>|
     "due" "Due" Deadline => row.item.due;
     "late" "Late" Flag => row.is_late();
     "ticket" "Ticket" Text => &row.item.ticket;
-    "ticket_state" "Ticket state" Choice(TICKET_STATES) => row.ticket_state.clone();
+    "ticket_state" "Ticket state" Choice(TicketState::WORDS) => row.ticket_state.clone();
     "fixed_in" "Fixed in" Text => &row.item.task.fixed_version;
     "created" "Created" Time => row.item.created.0;
     "changed" "State changed" Time => row.unit.map(|unit| unit.at);
@@ -51,7 +53,7 @@ crate::fields! { for<'a> |row: &'a Shown<'a>|
 struct Shown<'a> {
     view: &'a Pinned<'a>,
     item: &'a WorkItem,
-    status: &'static str,
+    status: WorkStatus,
     owner: &'a Cell<'a>,
     ticket_state: &'a Cell<'a>,
     /// `None` in the row of an item without units at the chosen site, such as the work for a sensor's finding.
@@ -105,17 +107,19 @@ pub(super) fn list(
     let items = Vec::from_iter(view.work_items());
     let owners = Vec::from_iter(items.iter().map(|item| owner(view, &item.owner)));
     let tickets = Vec::from_iter(items.iter().map(|item| {
-        Cell::from_iter(view.tickets(Subject::Work(item.number)).iter().map(|one| one.state))
+        Cell::from_iter(
+            view.tickets(Subject::Work(item.number)).iter().map(|one| one.state.as_str()),
+        )
     }));
     let rows = items.iter().zip(&owners).zip(&tickets).flat_map(|((item, owner), ticket_state)| {
         let is_here = |unit: &Unit| query.site.is_none() || unit.site == query.site;
         let alone = (query.is_nested && !item.units.iter().any(is_here)).then_some(None);
         let status = match item.closed_at {
-            Some(_) => "closed",
+            Some(_) => WorkStatus::Closed,
             None if item.is_overdue(view.at()) && is_left_at(item, query.site.as_slice()) => {
-                "overdue"
+                WorkStatus::Overdue
             }
-            None => "open",
+            None => WorkStatus::Open,
         };
         item.units.iter().map(Some).chain(alone).map(move |unit| Shown {
             view,

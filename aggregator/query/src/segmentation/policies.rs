@@ -15,7 +15,6 @@ use wardmesh_segmentation::site::Site;
 use wardmesh_segmentation::traffic::{History, Traffic};
 use wardmesh_store::rollups::Query;
 
-use crate::backend::Consistency;
 use crate::consistency::WAIT_DEFAULT;
 use crate::inventory::questions::{self, Question};
 use crate::parameters::moment_of;
@@ -23,6 +22,7 @@ use crate::propose::{decided, reason};
 use crate::requester::Requester;
 use crate::view::View;
 use crate::{Error, ErrorKind, QueryApi, aside};
+use wardmesh_model::envelope::Consistency;
 
 /// The sites and the period to read. Only [`QueryApi::extent`] makes one, so the caller may see all of it.
 #[derive(Clone)]

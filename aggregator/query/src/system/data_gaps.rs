@@ -21,12 +21,12 @@ pub(crate) fn in_words(periods: &[PeriodWithoutData]) -> Option<String> {
     let sites = Vec::from_iter(all.chunk_by(|one, next| one.site == next.site));
     let each = sites.iter().take(SITES_MAX).filter_map(|own| {
         let (latest, earlier) = own.split_last()?;
-        let from = wording::minute(&latest.from?.to_string())?;
+        let from = wording::minute_of(latest.from?.0);
         let more = match earlier.len() {
             0 => String::new(),
             count => format!(" and in {}", counted(count as u64, "earlier period")),
         };
-        let until = wording::minute(&latest.until.to_string())?;
+        let until = wording::minute_of(latest.until.0);
         Some(format!("at {} from {from} to {until}{more}", latest.site))
     });
     let others = sites.len().saturating_sub(SITES_MAX) as u64;

@@ -10,6 +10,8 @@ mod sight;
 
 use wardmesh_common::id::SiteId;
 use wardmesh_model::system::faults::Fault;
+use wardmesh_model::system::sensors::SensorState;
+use wardmesh_model::system::sites::SiteHealth;
 
 use crate::QueryApi;
 use crate::access::principal::Principal;
@@ -46,7 +48,7 @@ impl QueryApi {
         let watch = Watch::of(&view, now, machine.idle_sensor);
         if caller.runs_the_cluster() {
             // A site that other sensors cover needs no interface on the server.
-            let is_covered = |id: &String| id.parse().is_ok_and(|site| watch.is_capturing(&site));
+            let is_covered = |site: &_| watch.is_capturing(site);
             let matters =
                 |fault: &Fault| fault.failed || !fault.site.as_ref().is_some_and(is_covered);
             faults.extend(machine.faults.into_iter().filter(matters));
@@ -61,20 +63,20 @@ impl QueryApi {
         };
         for site in view.sites() {
             let cause = match watch.health(&site.id) {
-                "silent" => "none of its sensors reports",
-                "blind" => "none of its sensors receives traffic",
+                SiteHealth::Silent => "none of its sensors reports",
+                SiteHealth::Blind => "none of its sensors receives traffic",
                 _ => continue,
             };
             if has_delivered(&site.id) {
                 let remedy =
                     "check the mirror port, and run 'wardmesh-sensor doctor' on each sensor's host";
                 let fault = Fault::failure("capture", format!("not capturing: {cause}"), remedy);
-                faults.push(fault.at(site.id.as_str()));
+                faults.push(fault.at(&site.id));
             }
         }
-        let listening = view
-            .sensors()
-            .filter(|one| now.state_of(one) == "online" && Some(one.id) != machine.idle_sensor);
+        let listening = view.sensors().filter(|one| {
+            now.state_of(one) == SensorState::Online && Some(one.id) != machine.idle_sensor
+        });
         faults.extend(listening.flat_map(|sensor| sight::mirror_faults(&view, sensor)));
         let capturing = view.sites().filter(|site| watch.is_capturing(&site.id));
         faults.extend(capturing.filter_map(|site| self.learning_fault(&view, site)));

@@ -185,7 +185,7 @@ fn text(registry: &Registry) -> String {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct FaultLabels {
-    check: &'static str,
+    check: String,
     level: &'static str,
 }
 
@@ -195,7 +195,7 @@ pub fn with_faults(metrics: &str, faults: &[Fault]) -> String {
     let counts = Family::<FaultLabels, Gauge>::default();
     for fault in faults {
         let level = if fault.failed { "failure" } else { "warning" };
-        counts.get_or_create(&FaultLabels { check: fault.check, level }).inc();
+        counts.get_or_create(&FaultLabels { check: fault.check.clone(), level }).inc();
     }
     let mut registry = Registry::with_prefix("wardmesh");
     registry.register("faults", "Health checks that fail or warn", counts);

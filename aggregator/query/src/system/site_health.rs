@@ -7,11 +7,10 @@ use wardmesh_common::id::{SensorId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::outages::SILENT_AFTER;
 use wardmesh_domain::state::sensing::sensors::Sensor;
+use wardmesh_model::system::sensors::SensorState;
+use wardmesh_model::system::sites::SiteHealth;
 
 use crate::view::View;
-
-/// What [`Now::state_of`] may say.
-pub const STATES: [&str; 6] = ["online", "silent", "enrolled", "quarantined", "revoked", "unknown"];
 
 /// What a sensor's last word is held against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,16 +28,14 @@ impl Now {
         if touched { Self::At(view.at()) } else { Self::Unknown }
     }
 
-    /// `revoked`, `quarantined` (somebody has to approve it), `unknown` (this node knows no time), `enrolled` (never heard yet), `silent` or
-    /// `online`.
-    pub fn state_of(self, sensor: &Sensor) -> &'static str {
+    pub fn state_of(self, sensor: &Sensor) -> SensorState {
         match (sensor.revoked_at, self, sensor.last_received) {
-            (Some(_), _, _) => "revoked",
-            _ if sensor.quarantined_at.is_some() => "quarantined",
-            (None, Self::Unknown, _) => "unknown",
-            (None, Self::At(_), None) => "enrolled",
-            (None, Self::At(at), Some(_)) if sensor.is_silent(at) => "silent",
-            (None, Self::At(_), Some(_)) => "online",
+            (Some(_), _, _) => SensorState::Revoked,
+            _ if sensor.quarantined_at.is_some() => SensorState::Quarantined,
+            (None, Self::Unknown, _) => SensorState::Unknown,
+            (None, Self::At(_), None) => SensorState::Enrolled,
+            (None, Self::At(at), Some(_)) if sensor.is_silent(at) => SensorState::Silent,
+            (None, Self::At(_), Some(_)) => SensorState::Online,
         }
     }
 }
@@ -56,7 +53,7 @@ impl<'a> Watch<'a> {
         let mut sites = BTreeMap::<_, (u32, u32, u32)>::new();
         for sensor in view.sensors().filter(|sensor| sensor.revoked_at.is_none()) {
             let (all, online, seeing) = sites.entry(&sensor.site).or_default();
-            let is_online = now.state_of(sensor) == "online";
+            let is_online = now.state_of(sensor) == SensorState::Online;
             let is_blind = sensor.blind.is_some_and(|outage| outage.lasts);
             *all += 1;
             *online += u32::from(is_online);
@@ -67,27 +64,29 @@ impl<'a> Watch<'a> {
 
     /// Whether any sensor of a site receives traffic.
     pub(crate) fn is_capturing(&self, site: &SiteId) -> bool {
-        matches!(self.health(site), "ok" | "degraded")
+        matches!(self.health(site), SiteHealth::Ok | SiteHealth::Degraded)
     }
 
     /// `unknown` (this node knows no time), `ok`, `degraded` (a sensor is not heard, or hears nothing), `silent` (none
     /// is heard), `blind` (none hears anything), `unwatched` (there is none) or `retired`.
-    pub fn health(&self, site: &SiteId) -> &'static str {
+    pub fn health(&self, site: &SiteId) -> SiteHealth {
         match (self.now, self.sites.get(site).copied().unwrap_or_default()) {
-            _ if self.retired.contains(&site) => "retired",
-            (Now::Unknown, _) => "unknown",
-            (_, (0, ..)) => "unwatched",
-            (_, (_, 0, _)) => "silent",
-            (_, (.., 0)) => "blind",
-            (_, (all, _, seeing)) if seeing < all => "degraded",
-            _ => "ok",
+            _ if self.retired.contains(&site) => SiteHealth::Retired,
+            (Now::Unknown, _) => SiteHealth::Unknown,
+            (_, (0, ..)) => SiteHealth::Unwatched,
+            (_, (_, 0, _)) => SiteHealth::Silent,
+            (_, (.., 0)) => SiteHealth::Blind,
+            (_, (all, _, seeing)) if seeing < all => SiteHealth::Degraded,
+            _ => SiteHealth::Ok,
         }
     }
 }
 
 /// The sites of which something is missing.
-pub fn partial_sites(view: &View<'_>, now: Now) -> Vec<String> {
+pub fn partial_sites(view: &View<'_>, now: Now) -> Vec<SiteId> {
     let watch = Watch::of(view, now, None);
-    let missing = view.sites().filter(|site| !matches!(watch.health(&site.id), "ok" | "retired"));
-    missing.map(|site| site.id.to_string()).collect()
+    let missing = view
+        .sites()
+        .filter(|site| !matches!(watch.health(&site.id), SiteHealth::Ok | SiteHealth::Retired));
+    missing.map(|site| site.id.clone()).collect()
 }

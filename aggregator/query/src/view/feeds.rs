@@ -5,6 +5,7 @@ use wardmesh_domain::state::vulnerabilities::advisories::Published;
 use wardmesh_domain::state::vulnerabilities::epss::Scores;
 use wardmesh_domain::state::vulnerabilities::feeds::{Feed, FeedPosition};
 use wardmesh_domain::state::vulnerabilities::records::Origin;
+use wardmesh_model::sets::FeedState;
 use wardmesh_vulnerabilities::advisories::letter;
 use wardmesh_vulnerabilities::exposures::Feeds;
 use wardmesh_vulnerabilities::feeds::freshness::{Freshness, bulk_state, date_of};
@@ -81,7 +82,7 @@ impl View<'_> {
     /// The feeds of advisories and CVE records that are complete and recent.
     pub fn current_feeds(&self) -> Feeds {
         let feeds = [Feed::Csaf, Feed::Nvd, Feed::Osv].into_iter();
-        feeds.filter(|feed| self.quick_freshness(*feed).state() == "current").collect()
+        feeds.filter(|feed| self.quick_freshness(*feed).state() == FeedState::Current).collect()
     }
 
     /// One sentence for each missing, partial or stale feed. Packages and recalls are missed only once an update has tried them.
@@ -89,7 +90,7 @@ impl View<'_> {
         let all = Feed::ALL.iter().map(|feed| self.quick_freshness(*feed));
         let all = all.filter(|one| {
             !matches!(one.feed, Feed::Osv | Feed::Recalls)
-                || one.state() != "missing"
+                || one.state() != FeedState::Missing
                 || self.feed_position(one.feed).is_some()
         });
         all.filter_map(|one| one.warning()).collect()

@@ -14,6 +14,7 @@ use wardmesh_domain::state::detection::notes::Note;
 use wardmesh_domain::state::detection::steps::Action;
 use wardmesh_domain::state::detection::suppressions::Suppression;
 use wardmesh_inventory::summary::display_name;
+use wardmesh_model::detection::findings::{HostPart, Involvement};
 
 use super::{Pinned, View};
 use crate::access::principal::Principal;
@@ -23,8 +24,8 @@ use crate::{Error, QueryApi, aside};
 /// The parts that a campaign or an incident names.
 const FIRST_PARTS_MAX: usize = 64;
 
-const fn reach(member: &Member) -> &'static str {
-    if member.answered { "answered" } else { "reached" }
+const fn reach(member: &Member) -> Involvement {
+    if member.answered { Involvement::Answered } else { Involvement::Reached }
 }
 
 /// Reading one finding is a scan too, because a campaign can have as many parts as there are findings.
@@ -97,37 +98,41 @@ impl Pinned<'_> {
     }
 
     /// The sources of a finding or of its parts as `acting`, and their other ends as `reached`.
-    pub fn ends_of(&self, finding: &Finding) -> BTreeMap<DeviceId, &'static str> {
+    pub fn ends_of(&self, finding: &Finding) -> BTreeMap<DeviceId, HostPart> {
         let parts = self.state.campaign_parts(finding);
         let steps = parts.iter().map(|part| &**part).chain([finding]);
         let attacks = steps.filter(|step| Action::of(step).is_some());
         let facts: Vec<_> = attacks.map(|step| self.finding_traffic(step)).collect();
         let facts = || facts.iter().filter(|one| one.source.is_some());
-        let peers = facts().map(|one| (one.peer, "reached"));
-        let ends = peers.chain(facts().map(|one| (one.source, "acting")));
+        let peers = facts().map(|one| (one.peer, HostPart::Reached));
+        let ends = peers.chain(facts().map(|one| (one.source, HostPart::Acting)));
         ends.filter_map(|(end, part)| Some((self.whole_of(end?.device?), part))).collect()
     }
 
     /// A device's part in a finding: `affected`, or reached by its source, and then `answered` or `reached`.
-    pub fn involvement(&self, finding: &Finding, device: DeviceId) -> Option<&'static str> {
+    pub fn involvement(&self, finding: &Finding, device: DeviceId) -> Option<Involvement> {
         if let Some(summary) = self.summary(finding) {
             return summary.involved.get(&self.whole_of(device)).copied();
         }
         if self.state.involves(finding, Role::Affected, device) {
-            return Some("affected");
+            return Some(Involvement::Affected);
         }
         let reached = self.members_of(finding, Role::Reached).remove(&self.whole_of(device))?;
         Some(reach(&reached))
     }
 
     /// The same for all of its devices.
-    pub(crate) fn involved(&self, finding: &Finding) -> HashMap<DeviceId, &'static str> {
+    pub(crate) fn involved(&self, finding: &Finding) -> HashMap<DeviceId, Involvement> {
         let reached = self
             .members_of(finding, Role::Reached)
             .into_iter()
             .map(|(id, member)| (id, reach(&member)));
         reached
-            .chain(self.members_of(finding, Role::Affected).into_keys().map(|id| (id, "affected")))
+            .chain(
+                self.members_of(finding, Role::Affected)
+                    .into_keys()
+                    .map(|id| (id, Involvement::Affected)),
+            )
             .collect()
     }
 

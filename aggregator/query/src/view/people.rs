@@ -16,25 +16,7 @@ use wardmesh_domain::documents::{AccountHistory, CredentialOrigin, Invitation};
 use wardmesh_domain::state::audit::{AuditEntry, Provenance};
 use wardmesh_domain::state::resources::credentials::{Credential, Role};
 use wardmesh_domain::state::resources::sessions::Session;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TokenKind {
-    Personal,
-    Admin,
-    Service,
-    Group,
-}
-
-impl TokenKind {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Personal => "personal",
-            Self::Admin => "admin",
-            Self::Service => "service",
-            Self::Group => "group",
-        }
-    }
-}
+use wardmesh_model::access::people::TokenKind;
 
 /// A valid token for which a person is responsible.
 pub struct HeldToken {

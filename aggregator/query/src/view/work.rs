@@ -19,6 +19,7 @@ use wardmesh_domain::state::vulnerabilities::dispositions::{Dispose, Disposition
 use wardmesh_domain::state::{Feature, Stored};
 use wardmesh_inventory::cmms::unseen::Unseen;
 use wardmesh_inventory::summary::display_name;
+use wardmesh_model::work::items::AcceptanceScope;
 use wardmesh_vulnerabilities::risk::Remedy;
 
 use super::View;
@@ -36,8 +37,7 @@ pub struct Acceptance<'a> {
     pub treatment: &'a Treatment,
     /// `None` for a device's own.
     shared: Option<&'a Disposition>,
-    /// `device`, `model` or `listed`.
-    pub scope: &'static str,
+    pub scope: AcceptanceScope,
     pub name: String,
     /// Empty for all.
     pub sites: Vec<SiteId>,
@@ -228,7 +228,7 @@ impl View<'_> {
             Some(Acceptance {
                 treatment,
                 shared: None,
-                scope: "device",
+                scope: AcceptanceScope::Device,
                 name: display_name(&device),
                 sites,
             })
@@ -237,15 +237,17 @@ impl View<'_> {
             Disposition::all(&self.state).filter(|row| counts(&row.treatment)).filter_map(|row| {
                 let (scope, name, is_visible) = match &row.target {
                     Target::Model(model) => (
-                        "model",
+                        AcceptanceScope::Model,
                         format!("{} {} {}", model.vendor, model.name, model.firmware)
                             .trim()
                             .to_owned(),
                         true,
                     ),
-                    Target::Entry(id) => {
-                        ("listed", Unseen::reference_to(*id), self.principal.sites.is_none())
-                    }
+                    Target::Entry(id) => (
+                        AcceptanceScope::Listed,
+                        Unseen::reference_to(*id),
+                        self.principal.sites.is_none(),
+                    ),
                     _ => return None,
                 };
                 let is_visible =

@@ -79,10 +79,9 @@ fn add_to_review(
                 known_exploited: !rated.advisory.exploited.is_empty(),
                 fixed_version: matched.fixed_version.clone(),
                 versions: BTreeMap::new(),
-                worst: BTreeMap::new(),
             }
         });
-        let worst = row.worst.entry(firmware.to_owned()).or_insert(rated.hit.standing);
+        let worst = row.versions.entry(firmware.to_owned()).or_insert(rated.hit.standing);
         *worst = rated.hit.standing.min(*worst);
     }
 }
@@ -162,16 +161,9 @@ pub async fn review(
                 .insert("Without one vendor, advisories and recalls may be missed".to_owned());
         }
         review.advisories = advisories.into_values().collect();
-        review.advisories.iter_mut().for_each(|one| {
-            one.versions = one
-                .worst
-                .iter()
-                .map(|(firmware, standing)| (firmware.clone(), standing.as_str()))
-                .collect()
-        });
         review.advisories.sort_by_key(|one| {
             (
-                one.worst.values().min().copied(),
+                one.versions.values().min().copied(),
                 !one.known_exploited,
                 -(one.cvss.unwrap_or(0.0) * 10.0) as i32,
             )

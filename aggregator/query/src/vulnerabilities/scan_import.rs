@@ -18,13 +18,13 @@ use wardmesh_model::vulnerabilities::scan_import::ImportedScan;
 use wardmesh_vulnerabilities::scans::{self, Inventory, Plan, Report, WAITING_DAYS};
 
 use crate::access::principal::Principal;
-use crate::backend::Consistency;
 use crate::consistency::WAIT_DEFAULT;
 use crate::inventory::equipment_import::commit;
 use crate::long_reads::visible_devices;
 use crate::propose::decided;
 use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi, aside};
+use wardmesh_model::envelope::Consistency;
 
 /// Hosts without a device that the remarks name.
 const UNMATCHED_MAX: usize = 100;

@@ -10,6 +10,7 @@ use wardmesh_domain::state::detection::work::WorkItem;
 use wardmesh_domain::state::inventory::cmms::ListChange;
 use wardmesh_inventory::cmms::import::split_list_name;
 use wardmesh_inventory::summary::display_name;
+use wardmesh_model::work::activity::ActivityKind;
 
 use crate::access::principal::Principal;
 use crate::view::Pinned;
@@ -31,7 +32,7 @@ const ACTIONS: [(&str, &str); 27] = [
 pub struct Activity {
     pub action: String,
     /// `finding`, `device` or `work`, and its ID.
-    pub subject: Option<(&'static str, String)>,
+    pub subject: Option<(ActivityKind, String)>,
     pub title: String,
     pub detail: String,
     pub note: String,
@@ -116,7 +117,7 @@ fn of_finding(view: &Pinned<'_>, entry: &AuditEntry, plain: &Activity) -> Option
     let mut parts = action.into_iter().chain(assignment);
     Some(Activity {
         action: parts.next().unwrap_or_else(|| "Added a note".to_owned()),
-        subject: Some(("finding", entry.about.clone())),
+        subject: Some((ActivityKind::Finding, entry.about.clone())),
         title: view.display_title(&finding),
         detail: parts.next().unwrap_or_default(),
         note: plain.note.clone(),
@@ -134,7 +135,7 @@ fn of_device(view: &Pinned<'_>, entry: &AuditEntry, plain: &Activity) -> Option<
     };
     Some(Activity {
         action: plain.action.clone(),
-        subject: Some(("device", device.id.to_string())),
+        subject: Some((ActivityKind::Device, device.id.to_string())),
         title: display_name(&device),
         detail,
         note: plain.note.clone(),
@@ -172,7 +173,7 @@ fn of_work(view: &Pinned<'_>, entry: &AuditEntry, plain: &Activity) -> Option<Ac
     });
     Some(Activity {
         action: action.to_owned(),
-        subject: Some(("work", item.number.to_string())),
+        subject: Some((ActivityKind::Work, item.number.to_string())),
         title: item.title.clone(),
         detail: changes.collect::<Vec<_>>().join(", "),
         note: note.map(|note| note.text.clone()).unwrap_or_default(),

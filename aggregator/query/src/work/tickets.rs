@@ -14,6 +14,7 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::connectors::{Connector, Settings};
 use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 use wardmesh_inventory::keys::key_of;
+use wardmesh_model::work::tickets::TicketState;
 use wardmesh_model::work::tickets::{TicketView, Tickets};
 
 use crate::access::principal::Principal;
@@ -29,9 +30,6 @@ mod draft;
 mod news;
 
 pub(crate) use news::News;
-
-pub(crate) const TICKET_STATES: &[&str] =
-    &["waiting", "unconfirmed", "rejected", "open", "closed", "missing"];
 
 /// Subjects that one filter may select. More would flood the ticket system.
 pub(crate) const SELECTED_MAX: usize = 2_000;
@@ -153,14 +151,19 @@ pub(crate) fn system_of(connector: &Connector) -> &str {
 
 pub(crate) fn ticket_view(connector: &Connector, ticket: Ticket, is_open_here: bool) -> TicketView {
     let (state, summary) = match &ticket.remote {
-        Some(_) if ticket.is_missing() => ("missing", "deleted or hidden there"),
+        Some(_) if ticket.is_missing() => (TicketState::Missing, "deleted or hidden there"),
         Some(remote) if remote.is_closed && is_open_here => {
-            ("closed", "closed there, not yet seen fixed")
+            (TicketState::Closed, "closed there, not yet seen fixed")
         }
-        Some(remote) => (if remote.is_closed { "closed" } else { "open" }, remote.status.as_str()),
-        None if ticket.attempted_at.is_some() => ("unconfirmed", "sent, and not yet confirmed"),
-        None if ticket.rejection.is_some() => ("rejected", "rejected there"),
-        None => ("waiting", "waiting for the next sync"),
+        Some(remote) => (
+            if remote.is_closed { TicketState::Closed } else { TicketState::Open },
+            remote.status.as_str(),
+        ),
+        None if ticket.attempted_at.is_some() => {
+            (TicketState::Unconfirmed, "sent, and not yet confirmed")
+        }
+        None if ticket.rejection.is_some() => (TicketState::Rejected, "rejected there"),
+        None => (TicketState::Waiting, "waiting for the next sync"),
     };
     let remote = ticket.remote.as_ref();
     TicketView {
@@ -181,9 +184,14 @@ pub(crate) fn ticket_view(connector: &Connector, ticket: Ticket, is_open_here: b
 pub(crate) fn unreadable_ticket(connector: &Connector, cause: &Unreadable) -> TicketView {
     TicketView {
         connector: connector.settings.name.clone(),
-        state: "unconfirmed",
+        state: TicketState::Unconfirmed,
         error: Some(cause.to_string()),
-        ..TicketView::default()
+        summary: String::new(),
+        replaceable: false,
+        number: None,
+        url: None,
+        status: None,
+        checked_at: None,
     }
 }
 

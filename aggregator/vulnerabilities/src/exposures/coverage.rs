@@ -32,7 +32,7 @@ pub enum Gap {
     NotNamed,
 }
 
-wardmesh_common::serialize_as_str!(Gap);
+wardmesh_common::words_in_json!(Gap);
 
 impl Gap {
     pub const ALL: [Self; 7] = [

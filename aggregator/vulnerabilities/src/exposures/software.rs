@@ -29,29 +29,14 @@ use crate::advisories::identifier::Identifier;
 use crate::advisories::range::{Membership, Range};
 use crate::advisories::scheme::upstream;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Kind {
-    /// The device's own product, in the version of its firmware or application.
-    Firmware,
-    #[serde(rename = "os")]
-    OperatingSystem,
-    Server,
-    Toolkit,
-    Component,
-}
-
-wardmesh_common::serialize_as_str!(Kind);
-
-impl Kind {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Firmware => "firmware",
-            Self::OperatingSystem => "os",
-            Self::Server => "server",
-            Self::Toolkit => "toolkit",
-            Self::Component => "component",
-        }
+wardmesh_common::closed_set! {
+    pub enum Kind {
+        /// The device's own product, in the version of its firmware or application.
+        Firmware = "firmware",
+        OperatingSystem = "os",
+        Server = "server",
+        Toolkit = "toolkit",
+        Component = "component",
     }
 }
 

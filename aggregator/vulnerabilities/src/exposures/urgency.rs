@@ -15,14 +15,13 @@ const SEVERE_MIN: u8 = 70;
 /// The criticality of a device whose failure can harm a patient, per mille.
 const HARMFUL_MIN: u16 = 800;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Urgency {
-    Now,
-    Soon,
-    Routine,
+wardmesh_common::closed_set! {
+    pub enum Urgency {
+        Now = "now",
+        Soon = "soon",
+        Routine = "routine",
+    }
 }
-
-wardmesh_common::serialize_as_str!(Urgency);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Exploitation {
@@ -61,14 +60,6 @@ impl Urgency {
         let is_remote = !matches!(reach, Reach::Unseen(Vector::Local | Vector::Physical));
         let is_severe = hit.cvss.unwrap_or(CVSS_DEFAULT) >= SEVERE_MIN;
         decide(Exploitation::of(advisory, hit), is_remote, is_severe && criticality >= HARMFUL_MIN)
-    }
-
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Now => "now",
-            Self::Soon => "soon",
-            Self::Routine => "routine",
-        }
     }
 
     /// The days within which to act.

@@ -31,6 +31,15 @@ pub struct Freshness {
     pub now: Timestamp,
 }
 
+wardmesh_common::closed_set! {
+    pub enum FeedState {
+        Missing = "missing",
+        Partial = "partial",
+        Stale = "stale",
+        Current = "current",
+    }
+}
+
 impl Freshness {
     /// The age in days, if the feed is stale.
     fn overdue(&self) -> Option<u64> {
@@ -46,12 +55,12 @@ impl Freshness {
         self.entries == 0 && !(matches!(self.feed, Feed::Nvd | Feed::Osv) && self.as_of.is_some())
     }
 
-    pub fn state(&self) -> &'static str {
+    pub fn state(&self) -> FeedState {
         match (self.left, self.overdue()) {
-            _ if self.is_missing() => "missing",
-            (Some(_), _) => "partial",
-            (None, Some(_)) => "stale",
-            (None, None) => "current",
+            _ if self.is_missing() => FeedState::Missing,
+            (Some(_), _) => FeedState::Partial,
+            (None, Some(_)) => FeedState::Stale,
+            (None, None) => FeedState::Current,
         }
     }
 

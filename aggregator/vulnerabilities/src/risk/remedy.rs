@@ -43,18 +43,18 @@ enum Note {
     Unconfirmed,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Kind {
-    Update,
-    Mitigate,
-    Verify,
-    Investigate,
-    Replace,
-    Disable,
-    Encrypt,
-    BlockInbound,
-    RestrictOutbound,
+wardmesh_common::closed_set! {
+    pub enum Kind {
+        Update = "update",
+        Mitigate = "mitigate",
+        Verify = "verify",
+        Investigate = "investigate",
+        Replace = "replace",
+        Disable = "disable",
+        Encrypt = "encrypt",
+        BlockInbound = "block_inbound",
+        RestrictOutbound = "restrict_outbound",
+    }
 }
 
 /// A remedy for one device.
@@ -187,18 +187,6 @@ impl Step {
 }
 
 impl Kind {
-    pub const ALL: [(Self, &str); 9] = [
-        (Self::Update, "update"),
-        (Self::Mitigate, "mitigate"),
-        (Self::Verify, "verify"),
-        (Self::Investigate, "investigate"),
-        (Self::Replace, "replace"),
-        (Self::Disable, "disable"),
-        (Self::Encrypt, "encrypt"),
-        (Self::BlockInbound, "block_inbound"),
-        (Self::RestrictOutbound, "restrict_outbound"),
-    ];
-
     const fn is_of_product(self) -> bool {
         matches!(self, Self::Update | Self::Mitigate | Self::Verify)
     }
@@ -207,16 +195,16 @@ impl Kind {
 impl Remedy {
     /// `KIND:SUBJECT`, which names the remedy in filters and work items.
     pub fn key(&self) -> String {
-        format!("{}:{}", Kind::ALL[self.kind as usize].1, self.subject)
+        format!("{}:{}", self.kind, self.subject)
     }
 
     /// The keys that name this remedy. Without `@VERSION` at its end, the key of a product names each step for that product.
     pub fn names(&self) -> impl Iterator<Item = String> {
-        let kinds = Kind::ALL.into_iter().filter(|(kind, _)| {
-            *kind == self.kind || kind.is_of_product() && self.kind.is_of_product()
+        let kinds = Kind::ALL.iter().filter(|kind| {
+            **kind == self.kind || kind.is_of_product() && self.kind.is_of_product()
         });
-        kinds.flat_map(|(_, word)| {
-            let key = format!("{word}:{}", self.subject);
+        kinds.flat_map(|kind| {
+            let key = format!("{kind}:{}", self.subject);
             self.version.as_ref().map(|version| format!("{key}@{version}")).into_iter().chain([key])
         })
     }

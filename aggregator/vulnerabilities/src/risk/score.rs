@@ -9,20 +9,33 @@ use wardmesh_domain::state::resources::weights::Factor;
 pub(super) const THREATS: [Factor; 5] =
     [Factor::Exposures, Factor::Findings, Factor::EndOfLife, Factor::Services, Factor::Internet];
 
-/// The names of ranges of scores.
-pub const LEVELS: [(&str, RangeInclusive<u8>); 5] = [
-    ("none", 0..=0),
-    ("low", 1..=19),
-    ("medium", 20..=39),
-    ("high", 40..=69),
-    ("critical", 70..=100),
+wardmesh_common::closed_set! {
+    pub enum RiskLevel {
+        None = "none",
+        Low = "low",
+        Medium = "medium",
+        High = "high",
+        Critical = "critical",
+    }
+}
+
+/// The scores of each level.
+pub const LEVELS: [(RiskLevel, RangeInclusive<u8>); 5] = [
+    (RiskLevel::None, 0..=0),
+    (RiskLevel::Low, 1..=19),
+    (RiskLevel::Medium, 20..=39),
+    (RiskLevel::High, 40..=69),
+    (RiskLevel::Critical, 70..=100),
 ];
 
 /// The worst concern's part in the strength of a factor, so that many slight ones never equal a severe one.
 const WORST_SHARE: f64 = 0.8;
 
-pub fn level(score: u8) -> &'static str {
-    LEVELS.iter().find(|(_, scores)| scores.contains(&score)).map_or("critical", |(name, _)| name)
+pub fn level(score: u8) -> RiskLevel {
+    LEVELS
+        .iter()
+        .find(|(_, scores)| scores.contains(&score))
+        .map_or(RiskLevel::Critical, |(level, _)| *level)
 }
 
 /// A tenant's weights over the defaults.

@@ -167,7 +167,7 @@ impl Machine for Controls {
             backup_key_unsaved: self.directory.path(BACKUP_KEY).exists(),
             recovery_recipients: words(&choices.recovery_recipient),
             recovery_error: self.recovery.progress().error(),
-            flags: self.flags(),
+            flags: self.flags().into_iter().map(str::to_owned).collect(),
             site: self.settings().site,
             host_name: self.addresses.host_name.clone(),
             open_to_network: !choices.api_address().ip().is_loopback(),

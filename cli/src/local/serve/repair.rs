@@ -81,8 +81,8 @@ fn check_capture(running: &Running, health: &mut MachineHealth) {
         let remedy = "choose one in the set-up checklist, or start with --interface";
         faults.push(Fault::warning("capture", "not capturing: no interface is chosen", remedy));
     }
-    let site = running.settings().site;
-    health.faults.extend(faults.into_iter().map(|fault| fault.at(&site)));
+    let site = running.settings().site.parse().ok();
+    health.faults.extend(faults.into_iter().map(|fault| Fault { site: site.clone(), ..fault }));
 }
 
 fn certificate_fault(running: &Running) -> Option<Fault> {

@@ -6,6 +6,7 @@ use wardmesh_common::time::span;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::Decision;
 use wardmesh_domain::state::resources::credentials::{Credential, Grant, Role};
+use wardmesh_model::access::credentials::CredentialState;
 use wardmesh_model::access::credentials::{
     CredentialCreated, CredentialView, NewCredential, WhoAmI,
 };
@@ -49,7 +50,7 @@ async fn whoami(api: Api, asked: Asked) -> Reply {
         name: who.name.clone(),
         roles: who.roles.to_vec(),
         tenant: who.tenant.clone(),
-        sites: who.sites.as_ref().map(|all| all.iter().map(ToString::to_string).collect()),
+        sites: who.sites.as_ref().map(|all| all.to_vec()),
         until: time_of(who.until),
         operations: allowed_to(who),
     };
@@ -61,10 +62,10 @@ pub(super) fn credential_view(view: &View<'_>, one: &Credential) -> CredentialVi
     CredentialView {
         id: token_id(grant),
         state: match (revoked_at, one.holds(view.at())) {
-            (Some(_), _) => "revoked",
-            (None, true) if view.rights(Shown::Token(one)).is_none() => "revoked",
-            (None, true) => "active",
-            (None, false) => "expired",
+            (Some(_), _) => CredentialState::Revoked,
+            (None, true) if view.rights(Shown::Token(one)).is_none() => CredentialState::Revoked,
+            (None, true) => CredentialState::Active,
+            (None, false) => CredentialState::Expired,
         },
         name: grant.name.clone(),
         role: grant.role,

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use axum::http::HeaderMap;
 use wardmesh_domain::documents::{Person, Typed};
+use wardmesh_model::access::people::OwnerKind;
 use wardmesh_model::access::people::{
     InvitationView, JoinedAccount, NewPerson, Owner, PersonChange, PersonDetail, PersonView,
     Successors,
@@ -192,17 +193,21 @@ async fn list_owners(api: Api, request: ListRequest) -> Reply {
     let (view, mut all) = (api.view(&request.asked), BTreeMap::new());
     for Typed { row, value: person, .. } in view.colleagues() {
         for team in person.teams {
-            all.entry(format!("0{}", team.to_lowercase())).or_insert(("team", team.clone(), team));
+            all.entry(format!("0{}", team.to_lowercase())).or_insert((
+                OwnerKind::Team,
+                team.clone(),
+                team,
+            ));
         }
         all.insert(
             format!("1{} {}", person.name.to_lowercase(), row.key),
-            ("person", row.key.clone(), person.name),
+            (OwnerKind::Person, row.key.clone(), person.name),
         );
     }
     request.answer(
         &view,
         all.into_iter(),
         |(key, _)| key.clone().into_bytes(),
-        |(_, (kind, id, name))| Owner { id: id.clone(), name: name.clone(), kind },
+        |(_, (kind, id, name))| Owner { id: id.clone(), name: name.clone(), kind: *kind },
     )
 }

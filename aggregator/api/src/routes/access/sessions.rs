@@ -18,7 +18,7 @@ fn console_session(session: &Session) -> ConsoleSession {
         name: name.clone(),
         method: session.method(),
         roles: login.roles.to_vec(),
-        sites: login.sites.as_ref().map(|all| all.iter().map(ToString::to_string).collect()),
+        sites: login.sites.as_ref().map(|all| all.to_vec()),
         at: time(*at),
         until: time(login.until),
     }

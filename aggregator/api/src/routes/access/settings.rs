@@ -60,7 +60,10 @@ async fn get_access_settings(api: Api, asked: Asked) -> Reply {
         recommendations: all
             .into_iter()
             .filter(|(is_off, ..)| *is_off)
-            .map(|(_, setting, risk)| Recommendation { setting, risk: risk.to_owned() })
+            .map(|(_, setting, risk)| Recommendation {
+                setting: setting.to_owned(),
+                risk: risk.to_owned(),
+            })
             .collect(),
         require_mfa: settings.require_mfa,
         idle_timeout_seconds: settings.idle_timeout.map(|span| span.as_secs()),

@@ -11,6 +11,7 @@ use wardmesh_domain::state::detection::suppressions::{Scope, Suppress};
 use wardmesh_domain::state::exception_list::Exception;
 use wardmesh_inventory::local_time;
 use wardmesh_model::choices::Rules;
+use wardmesh_model::detection::exceptions::ExceptionStatus;
 use wardmesh_model::detection::exceptions::{ExceptionView, NewException};
 use wardmesh_model::detection::suppressions::{Lifting, Preview};
 
@@ -29,11 +30,11 @@ operations! {
     POST "/api/v1/exceptions/{id}/end" => end_exception: JUDGE, Sites, Page, Seconds, Never, Bearer;
 }
 
-fn status(one: &Exception, now: Timestamp) -> &'static str {
+fn status(one: &Exception, now: Timestamp) -> ExceptionStatus {
     match (one.from, one.until) {
-        (_, Some(until)) if until <= now => "ended",
-        (Some(from), _) if from > now => "scheduled",
-        _ => "active",
+        (_, Some(until)) if until <= now => ExceptionStatus::Ended,
+        (Some(from), _) if from > now => ExceptionStatus::Scheduled,
+        _ => ExceptionStatus::Active,
     }
 }
 
@@ -46,7 +47,8 @@ fn exception_view(state: &Pinned<'_>, one: &Exception) -> ExceptionView {
     };
     let (count, status) = (state.exception_count(&one.id), status(one, state.at()));
     let mut hiding = state.suppressions().filter(|row| {
-        status == "active" && matches!(one.end, Intent::Lift(number) if number == row.number)
+        status == ExceptionStatus::Active
+            && matches!(one.end, Intent::Lift(number) if number == row.number)
     });
     ExceptionView {
         id: one.id.clone(),
@@ -54,7 +56,7 @@ fn exception_view(state: &Pinned<'_>, one: &Exception) -> ExceptionView {
         who: one.who.iter().map(name).collect(),
         what: one.what.clone(),
         targets: one.targets.iter().map(name).collect(),
-        site: one.site.as_ref().map(SiteId::to_string),
+        site: one.site.clone(),
         from: one.from.map(time),
         until: one.until.map(time),
         status,
@@ -83,7 +85,7 @@ async fn list_exceptions(api: Api, request: ListRequest) -> Reply {
     api.read_pinned(asked, move |state, asked| {
         let is_wanted = |one: &Exception| {
             (one.site.is_none() || site.is_none() || one.site == site)
-                && (has_ended || status(one, state.at()) != "ended")
+                && (has_ended || status(one, state.at()) != ExceptionStatus::Ended)
         };
         let mut all: Vec<_> = state.exceptions().filter(is_wanted).collect();
         all.sort_by(|one, other| one.id.cmp(&other.id));
@@ -169,13 +171,11 @@ impl Period {
 
 pub(super) fn read_new_exception(
     request: NewException,
+    device: Option<DeviceId>,
     now: Timestamp,
 ) -> Result<(Suppress, Terms), Problem> {
-    let scope = Scope {
-        device: request.device,
-        subject: request.subject,
-        ..read_scope(request.rule, request.site)?
-    };
+    let scope =
+        Scope { device, subject: request.subject, ..read_scope(request.rule, request.site)? };
     if request.hosts.len() > HOSTS_MAX {
         return Err(Problem::field(
             "/hosts",
@@ -242,7 +242,7 @@ pub(super) fn read_new_exception(
 async fn create_exception(api: Api, asked: Asked, Body(new): Body<NewException>) -> Reply {
     let is_preview = asked.parameters().read::<bool>("preview")?.unwrap_or(false);
     let (why, site) = (reason(&new.reason, true)?, new.site.clone().unwrap_or_default());
-    let (what, terms) = read_new_exception(new, api.view(&asked).at())?;
+    let (what, terms) = read_new_exception(new, None, api.view(&asked).at())?;
     if is_preview {
         let preview = api.read_pinned(asked, move |state, _| {
             Ok(Json(preview_of(state, (&what.scope, Some(&terms)))).into_response())

@@ -83,7 +83,7 @@ async fn answer(api: Api, request: ListRequest) -> Reply {
             source: hosts.of(source, row.peer_name.as_deref().filter(|_| !session.is_inbound)),
             device: hosts.of(device, None),
             direction: direction(session.is_inbound),
-            tool: session.tool,
+            tool: session.tool.to_owned(),
             transport: row.transport,
             port: row.port,
             start: time(row.counts.first),

@@ -168,7 +168,7 @@ async fn revoke_host(api: Api, asked: Asked, Body(host): Body<HostAuthorisation>
 }
 
 fn host_key(host: &HostView) -> Vec<u8> {
-    format!("{} {} {}", host.site.as_deref().unwrap_or_default(), host.role, host.address)
+    format!("{} {} {}", host.site.as_ref().map_or("", SiteId::as_str), host.role, host.address)
         .into_bytes()
 }
 
@@ -182,7 +182,7 @@ async fn list_authorised_hosts(api: Api, request: ListRequest) -> Reply {
     let state = api.view(&request.asked);
     let hosts = state.rows::<DetectionSettings>().flat_map(|settings| {
         settings.hosts.iter().map(|host| HostView {
-            site: settings.site.as_ref().map(SiteId::to_string),
+            site: settings.site.clone(),
             address: host.prefix.to_string(),
             role: host.role,
             by: host.by.clone(),

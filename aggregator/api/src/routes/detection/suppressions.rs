@@ -98,7 +98,8 @@ async fn list_suppressions(api: Api, request: ListRequest) -> Reply {
 async fn create_suppression(api: Api, asked: Asked, Body(new): Body<NewSuppression>) -> Reply {
     let is_preview = asked.parameters().read::<bool>("preview")?.unwrap_or(false);
     let why = reason(&new.reason, true)?;
-    let (what, _) = read_new_exception(as_exception(new)?, api.view(&asked).at())?;
+    let (exception, device) = as_exception(new)?;
+    let (what, _) = read_new_exception(exception, device, api.view(&asked).at())?;
     if is_preview {
         let preview = api.read_pinned(asked, move |state, _| {
             Ok(Json(preview_of(state, (&what.scope, None))).into_response())
@@ -135,7 +136,8 @@ async fn lift_suppression(
     Ok(applied_at(index, StatusCode::NO_CONTENT.into_response()))
 }
 
-fn as_exception(new: NewSuppression) -> Result<NewException, Problem> {
+/// An exception has all of a suppression but its device.
+fn as_exception(new: NewSuppression) -> Result<(NewException, Option<DeviceId>), Problem> {
     let NewSuppression { rule, site, device, subject, until, reason } = new;
     if [&rule, &site, &device, &subject].into_iter().all(Option::is_none) {
         return Err(Problem::field(
@@ -147,10 +149,9 @@ fn as_exception(new: NewSuppression) -> Result<NewException, Problem> {
         .map(|device| device.parse())
         .transpose()
         .map_err(|cause| Problem::field("/device", cause))?;
-    Ok(NewException {
+    let exception = NewException {
         rule,
         site,
-        device,
         subject,
         hosts: Vec::new(),
         target: None,
@@ -158,5 +159,6 @@ fn as_exception(new: NewSuppression) -> Result<NewException, Problem> {
         until: Some(until),
         tz: None,
         reason,
-    })
+    };
+    Ok((exception, device))
 }

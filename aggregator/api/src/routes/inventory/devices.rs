@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::hash::BuildHasher;
 
+use crate::query::inventory::stake;
 use axum::http::HeaderMap;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_model::envelope::Page;
@@ -59,6 +60,7 @@ operations! {
 async fn get_device(api: Api, Path(id): Path<String>, headers: HeaderMap, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     let (detail, tag) = detail_of(&api, &asked, api.resolve_any_device(&asked, &id).await?).await?;
+    let detail = DeviceDetail { patient_care: stake::patient_care(&detail), ..detail };
     Ok(tag.on(fresh.one(api.view(&asked).applied(), detail), &headers))
 }
 

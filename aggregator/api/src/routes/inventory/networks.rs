@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use wardmesh_domain::state::inventory::homes::SharedNetwork;
 use wardmesh_domain::state::inventory::networks::{Network, NetworkChange, SiteNetwork};
 use wardmesh_inventory::networks::list::{Draft, prefix};
+use wardmesh_model::inventory::networks::NetworkSource;
 use wardmesh_model::inventory::networks::{NetworkView, NewNetwork};
 
 use crate::query::inventory::networks::commit;
@@ -37,7 +38,7 @@ fn network_view(
         vlan,
         zone: Some(zone).filter(|zone| !zone.is_empty()),
         shared,
-        source: if row.configured { "configured" } else { "learned" },
+        source: if row.configured { NetworkSource::Configured } else { NetworkSource::Learned },
         seen_at: others.iter().flat_map(|one| &one.far).map(SiteId::to_string).collect(),
         home_reason: others.map(|one| one.basis),
         blind_spot: state.is_blind_spot(row),

@@ -34,7 +34,7 @@ fn pack_summary(pack: &ImportedPack) -> PackSummary {
         .map(|key| format!("'{key}' is not recorded for devices, so no rule can match it"));
     PackSummary {
         name: pack.name().to_owned(),
-        format: Some(pack.format()),
+        format: Some(pack.format().to_owned()),
         rules: pack.rules(),
         examples: pack.examples(),
         warnings: pack.warnings().iter().cloned().chain(unrecorded).collect(),
@@ -167,7 +167,7 @@ async fn preview(api: Api, asked: Asked, knowledge: Knowledge, pack: Option<Pack
             if preview.changed <= LISTED_MAX {
                 preview.listed = preview.changed;
                 preview.changes.extend(changes.into_iter().map(|(field, before, after)| {
-                    Reclassification { device: device.id, field, before, after }
+                    Reclassification { device: device.id, field: field.to_owned(), before, after }
                 }));
             }
         }

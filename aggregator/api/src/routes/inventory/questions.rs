@@ -3,8 +3,9 @@
 use data_encoding::HEXLOWER;
 use serde_json::json;
 use wardmesh_model::choices::QuestionKinds;
-use wardmesh_model::inventory::questions::{KINDS, QuestionSubject, QuestionView, QuestionWrite};
-use wardmesh_query::inventory::questions::look_alikes::KIND as LOOK_ALIKES;
+use wardmesh_model::inventory::questions::{
+    QuestionKind, QuestionSubject, QuestionView, QuestionWrite,
+};
 use wardmesh_query::inventory::questions::products::NONE;
 use wardmesh_query::inventory::questions::{Question, Write};
 
@@ -32,59 +33,59 @@ fn question_write(Question { site, topic, .. }: &Question) -> QuestionWrite {
     let reason = "Answer to a question";
     match &topic.write {
         Write::AddressUse => QuestionWrite {
-            path: "/networks/uses",
+            path: "/networks/uses".to_owned(),
             body: json!({"site": site, "address": "", "use": answer, "reason": reason}),
             answer_at: "/use".to_owned(),
-            subject_at: "/address",
+            subject_at: "/address".to_owned(),
         },
         Write::Zone => QuestionWrite {
-            path: "/networks",
+            path: "/networks".to_owned(),
             body: json!({"site": site, "prefix": "", "zone": answer, "reason": reason}),
             answer_at: "/zone".to_owned(),
-            subject_at: "/prefix",
+            subject_at: "/prefix".to_owned(),
         },
         Write::Home { is_shared } => QuestionWrite {
-            path: "/networks",
+            path: "/networks".to_owned(),
             body: json!({"site": answer, "prefix": "", "shared": is_shared, "reason": reason}),
             answer_at: "/site".to_owned(),
-            subject_at: "/prefix",
+            subject_at: "/prefix".to_owned(),
         },
         Write::Role => QuestionWrite {
-            path: "/detection/hosts",
+            path: "/detection/hosts".to_owned(),
             body: json!({"site": site, "address": "", "role": answer, "reason": reason}),
             answer_at: "/role".to_owned(),
-            subject_at: "/address",
+            subject_at: "/address".to_owned(),
         },
         Write::Label(field) => QuestionWrite {
-            path: "/devices/labels",
+            path: "/devices/labels".to_owned(),
             body: json!({"ids": [], "labels": {field.to_string(): answer, "reason": reason}}),
             answer_at: format!("/labels/{field}"),
-            subject_at: "/ids",
+            subject_at: "/ids".to_owned(),
         },
         Write::LookAlike(group) => {
             let sites = Vec::from_iter(group.scope.iter().map(SiteId::as_str));
             QuestionWrite {
-                path: "/look-alikes",
+                path: "/look-alikes".to_owned(),
                 body: json!({"service": group.service, "registrants": [], "answer": answer, "sites": sites}),
                 answer_at: "/answer".to_owned(),
-                subject_at: "/registrants",
+                subject_at: "/registrants".to_owned(),
             }
         }
         Write::FirmwareList { vendor } => QuestionWrite {
-            path: "/models/firmware-list",
+            path: "/models/firmware-list".to_owned(),
             body: json!({"vendor": vendor, "model": "", "list": answer, "reason": reason}),
             answer_at: "/list".to_owned(),
-            subject_at: "/model",
+            subject_at: "/model".to_owned(),
         },
         Write::Link { vendor } => {
             let offered =
                 [answer].into_iter().chain(&topic.alternatives).filter(|one| *one != NONE);
             let vendor = Some(vendor).filter(|vendor| !vendor.is_empty());
             QuestionWrite {
-                path: "/models/links",
+                path: "/models/links".to_owned(),
                 body: json!({"vendor": vendor, "model": "", "is": [answer], "is_not": Vec::from_iter(offered)}),
                 answer_at: "/is".to_owned(),
-                subject_at: "/model",
+                subject_at: "/model".to_owned(),
             }
         }
     }
@@ -102,7 +103,7 @@ fn id(Question { site, topic, subjects, .. }: &Question) -> String {
 fn key(question: &Question) -> Vec<u8> {
     let of = question.dependents;
     // Any of the look-alikes may be medical.
-    let medical = if question.topic.kind == LOOK_ALIKES { of.all } else { of.medical };
+    let medical = if question.topic.kind == QuestionKind::LookAlikes { of.all } else { of.medical };
     let counts = [of.exploited, of.is_revealing.into(), medical, of.all];
     counts
         .into_iter()
@@ -131,13 +132,13 @@ fn question_view(question: &Question) -> QuestionView {
     QuestionView {
         id: id(question),
         kind: topic.kind,
-        site: site.as_ref().map(SiteId::to_string),
+        site: site.clone(),
         question: topic.text.clone(),
         subject,
         subjects: subjects.collect(),
         proposed: topic.proposed.clone(),
         alternatives: topic.alternatives.clone(),
-        meanwhile: topic.meanwhile,
+        meanwhile: topic.meanwhile.to_owned(),
         devices: dependents.all,
         medical_devices: dependents.medical,
         write: question_write(question),
@@ -157,18 +158,19 @@ fn question_view(question: &Question) -> QuestionView {
     responses((status = 200, body = List<QuestionView>)))]
 async fn list_questions(api: Api, request: ListRequest) -> Reply {
     let site: Option<SiteId> = request.asked.parameters().read("site")?;
-    let kind: Option<String> = request.asked.parameters().read("kind")?;
-    if let Some(unknown) = kind.as_deref().filter(|kind| !KINDS.contains(kind)) {
-        return Err(Problem::parameter("kind", not_among(unknown, &KINDS)));
-    }
-    let is_wanted = |wanted: &str| kind.as_ref().is_none_or(|kind| kind == wanted);
+    let named = |word: String| {
+        let known = QuestionKind::ALL.iter().copied().find(|kind| kind.as_str() == word);
+        known.ok_or_else(|| Problem::parameter("kind", not_among(&word, QuestionKind::WORDS)))
+    };
+    let kind = request.asked.parameters().read("kind")?.map(named).transpose()?;
+    let is_wanted = |wanted| kind.is_none_or(|kind| kind == wanted);
     // These come from the index, so they are always current and never wait for the scan of the sites.
-    let fleets = match is_wanted(LOOK_ALIKES) {
+    let fleets = match is_wanted(QuestionKind::LookAlikes) {
         true => look_alikes::questions(&api, &request.asked, site.clone()).await?,
         false => Vec::new(),
     };
-    let scanned = match kind.as_deref() {
-        Some(LOOK_ALIKES) => None,
+    let scanned = match kind {
+        Some(QuestionKind::LookAlikes) => None,
         _ => {
             let scan =
                 open(api.clone(), Requester::new(request.asked.principal.clone()), site.clone());

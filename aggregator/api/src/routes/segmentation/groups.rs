@@ -78,7 +78,7 @@ fn group_view(group: &DeviceGroup, view: &View<'_>, origin: &str) -> GroupView {
         site: settings.site.clone(),
         policy: settings.policy.clone(),
         filter: settings.policy.is_none().then(|| from_stored(Listing::Devices, &settings.filter)),
-        notice: notice(settings),
+        notice: notice(settings).to_owned(),
         devices: of_filter(members().filter(|one| one.is_listed(now)).count()),
         joining: of_filter(members().filter(|one| !one.has_joined).count()),
         leaving: of_filter(

@@ -17,7 +17,7 @@ async fn get_capacity(api: Api, asked: Asked) -> Reply {
     let fresh = api.freshen(&asked, Consistency::Leader).await?;
     api.read_pinned(asked, move |state, _| {
         let view = |one: Usage| TableUsage {
-            name: one.name,
+            name: one.name.to_owned(),
             used: one.used,
             limit: one.limit,
             low: one.is_low(),

@@ -7,6 +7,7 @@ use std::time::Duration;
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 use wardmesh_common::atomic_file::{self, PRIVATE};
+use wardmesh_model::system::captures::CaptureStatus;
 use wardmesh_model::system::captures::{CaptureImport, CaptureSupport};
 
 use crate::http::body::Upload;
@@ -74,7 +75,7 @@ async fn import_capture(
     let path = folder(&api).ok_or_else(refusal)?.join(&name).with_extension("pcap");
     let result = path.with_extension("result");
     if std::fs::metadata(&result).is_ok_and(|file| file.len() == 0) {
-        return Ok(Json(CaptureImport { status: "known" }));
+        return Ok(Json(CaptureImport { status: CaptureStatus::Known }));
     }
     api.note(&asked, "capture", format!("{name}, {} bytes", bytes.len())).await?;
     // An earlier failure is tried again.
@@ -88,7 +89,9 @@ async fn import_capture(
     for _ in 0..POLLS_MAX {
         tokio::time::sleep(POLL).await;
         match std::fs::read_to_string(&result) {
-            Ok(cause) if cause.is_empty() => return Ok(Json(CaptureImport { status: "imported" })),
+            Ok(cause) if cause.is_empty() => {
+                return Ok(Json(CaptureImport { status: CaptureStatus::Imported }));
+            }
             Ok(cause) => {
                 return Err(Problem::new(
                     &kinds::INVALID_BODY,
@@ -98,5 +101,5 @@ async fn import_capture(
             Err(_) => {}
         }
     }
-    Ok(Json(CaptureImport { status: "running" }))
+    Ok(Json(CaptureImport { status: CaptureStatus::Running }))
 }

@@ -6,6 +6,7 @@ use wardmesh_domain::documents::LatestBackup;
 use wardmesh_domain::state::detection::retired_nodes::RetiredNode;
 use wardmesh_domain::state::storage::digest::{DIGESTS_MAX, Digest};
 use wardmesh_model::envelope::Page;
+use wardmesh_model::system::cluster::RaftRole;
 use wardmesh_model::system::cluster::{
     BackupView, ClusterFounded, ClusterView, DigestView, MemberStatusView, MemberView, NewCluster,
     RetiredView,
@@ -105,9 +106,9 @@ fn digest(state: &View<'_>, wanted: Option<&str>) -> Result<Digest, Problem> {
 
 fn member_status_view(status: MemberStatus, committed: u64) -> MemberStatusView {
     let role = match (status.leads, status.member.voter) {
-        (true, _) => "leader",
-        (false, true) => "follower",
-        (false, false) => "learner",
+        (true, _) => RaftRole::Leader,
+        (false, true) => RaftRole::Follower,
+        (false, false) => RaftRole::Learner,
     };
     MemberStatusView {
         member: member_view(status.member),

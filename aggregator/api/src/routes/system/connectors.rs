@@ -8,6 +8,7 @@ use wardmesh_connectors::tickets::Options;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::alerts::Alerts;
 use wardmesh_domain::state::resources::connectors::{Connector, Settings, Source};
+use wardmesh_model::system::connectors::ConnectorStatus;
 use wardmesh_model::system::connectors::{ConnectorView, NewConnector, SyncResult};
 
 use super::sinks::{choice, secret_change, store_secret};
@@ -40,10 +41,10 @@ fn connector_view(api: &Api, connector: &Connector) -> ConnectorView {
         write_back: settings.writes_back,
         stage: settings.stages,
         status: match (connector.is_requested, &error, connector.synced_at) {
-            (true, ..) => "running",
-            (_, Some(_), _) => "failing",
-            (.., None) => "new",
-            _ => "ok",
+            (true, ..) => ConnectorStatus::Running,
+            (_, Some(_), _) => ConnectorStatus::Failing,
+            (.., None) => ConnectorStatus::New,
+            _ => ConnectorStatus::Ok,
         },
         synced_at: time_of(connector.synced_at),
         due_at: time(client::due_at(&api.backend.delivery(), connector)),

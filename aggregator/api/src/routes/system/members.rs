@@ -2,14 +2,13 @@
 
 use wardmesh_common::id::NodeId;
 use wardmesh_domain::state::command::newest_version;
+use wardmesh_model::system::members::MemberRole;
 use wardmesh_model::system::members::{
     MemberChangedView, NewMember, SnapshotBuilt, Successor, Transfer, Upgraded,
 };
 
 use super::cluster::member_view;
-use crate::backend::{
-    ChangeFailure, ChangeFault, MemberChange, MemberChanged, MemberRole, ProposeError,
-};
+use crate::backend::{ChangeFailure, ChangeFault, MemberChange, MemberChanged, ProposeError};
 use crate::http::problem::Kind;
 use crate::query::consistency::RETRY;
 use crate::routes::prelude::*;
@@ -163,7 +162,7 @@ async fn changed(
         changed.map_err(|failure| failed((api, asked), &failure))?;
     let done = role == wanted || wanted == MemberRole::Learner;
     let status = if done { status } else { StatusCode::ACCEPTED };
-    let body = Json(MemberChangedView { member: member_view(member), role: role.as_str() });
+    let body = Json(MemberChangedView { member: member_view(member), role: role });
     Ok(applied_at(index, (status, body).into_response()))
 }
 

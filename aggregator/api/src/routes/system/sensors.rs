@@ -4,6 +4,7 @@ use wardmesh_common::id::SensorId;
 use wardmesh_domain::state::command::{Action, Enrol};
 use wardmesh_domain::state::sensing::sensors::Sensor;
 use wardmesh_model::envelope::Page;
+use wardmesh_model::system::sensors::SensorState;
 use wardmesh_model::system::sensors::{
     NewSensor, SensorEnrolled, SensorRevoked, SensorView, WatermarkView,
 };
@@ -50,7 +51,7 @@ async fn list_sensors(api: Api, request: ListRequest) -> Reply {
         |sensor| sensor.id.0.to_vec(),
         |sensor| {
             (sites.is_empty() || sites.contains(&sensor.site))
-                && (states.is_empty() || states.contains(&now.state_of(sensor)))
+                && (states.is_empty() || states.contains(&now.state_of(sensor).as_str()))
         },
         |sensor| sensor_view(&state, sensor, now),
     );
@@ -114,7 +115,7 @@ async fn revoke_sensor(api: Api, Path(id): Path<String>, asked: Asked) -> Reply 
     api.freshen(&asked, Consistency::Leader).await?;
     let sensor = find(&api.view(&asked), &id)?.id;
     let index = api.propose(&asked, Action::Revoke(sensor)).await?;
-    let body = axum::Json(SensorRevoked { id: sensor, state: "revoked" });
+    let body = axum::Json(SensorRevoked { id: sensor, state: SensorState::Revoked });
     Ok(applied_at(index, body.into_response()))
 }
 

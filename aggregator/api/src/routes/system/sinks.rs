@@ -14,6 +14,7 @@ use wardmesh_domain::state::detection::sinks::{
 };
 use wardmesh_domain::state::intents::Note;
 use wardmesh_model::system::setup::MachineChange;
+use wardmesh_model::system::sinks::SinkStatus;
 use wardmesh_model::system::sinks::{NewSink, SinkChange, SinkTest, SinkView};
 
 use crate::http::choices::not_among;
@@ -36,12 +37,12 @@ fn sink_view(view: &View<'_>, sink: &Sink) -> SinkView {
     let error = view.sink_error(sink);
     let status = match (&progress.failure, progress.delivered_at) {
         (Some((_, cause)), _) if cause.starts_with(wardmesh_connectors::sinks::PARTIAL) => {
-            "degraded"
+            SinkStatus::Degraded
         }
-        (Some(_), _) => "failing",
-        (None, _) if error.is_some() => "degraded",
-        (None, None) => "new",
-        (None, Some(_)) => "ok",
+        (Some(_), _) => SinkStatus::Failing,
+        (None, _) if error.is_some() => SinkStatus::Degraded,
+        (None, None) => SinkStatus::New,
+        (None, Some(_)) => SinkStatus::Ok,
     };
     let failing_since = progress.failure.map(|(since, _)| time(since));
     SinkView {
@@ -352,7 +353,7 @@ async fn deliver_test(
         .await
     {
         Ok(sent) => match sent? {
-            Ok(()) => return Ok(SinkTest { name, key, node, note }),
+            Ok(()) => return Ok(SinkTest { name, key, node, note: note.map(str::to_owned) }),
             Err(failure) => failure.cause,
         },
         Err(_) => format!(

@@ -2,6 +2,7 @@
 
 use wardmesh_domain::state::command::{Action, DefineSite};
 use wardmesh_domain::state::sensing::sites::Site;
+use wardmesh_model::system::sites::SiteHealth;
 use wardmesh_model::system::sites::{NewSite, SiteDefined, SiteView};
 
 use crate::http::page::take;
@@ -15,7 +16,7 @@ operations! {
     + lifetime
 }
 
-fn site_view(view: &View<'_>, site: &Site, health: &'static str, devices: u64) -> SiteView {
+fn site_view(view: &View<'_>, site: &Site, health: SiteHealth, devices: u64) -> SiteView {
     let (end, period) = (view.site_end(site), view.learning_period(site));
     SiteView {
         id: site.id.clone(),

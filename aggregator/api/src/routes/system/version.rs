@@ -14,9 +14,9 @@ operations! {
     responses((status = 200, body = Version)))]
 async fn get_version() -> Json<Version> {
     Json(Version {
-        name: "wardmesh-aggregator",
-        version: env!("CARGO_PKG_VERSION"),
+        name: "wardmesh-aggregator".to_owned(),
+        version: env!("CARGO_PKG_VERSION").to_owned(),
         apply_version: newest_version(),
-        api: "v1",
+        api: "v1".to_owned(),
     })
 }

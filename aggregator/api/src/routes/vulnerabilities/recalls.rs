@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use wardmesh_domain::state::vulnerabilities::feeds::{Feed, Progress};
 use wardmesh_domain::state::vulnerabilities::imports::{Part, PartImport};
 use wardmesh_domain::state::vulnerabilities::recalls::Recall;
+use wardmesh_model::sets::FeedState;
 use wardmesh_model::vulnerabilities::exposures::EquipmentView;
 use wardmesh_model::vulnerabilities::recalls::{RecallView, RecallsImported};
 use wardmesh_vulnerabilities::exposures::{Matcher, OTHER_FILE, Selection, Survey};
@@ -107,7 +108,7 @@ async fn list_recalls(api: Api, request: ListRequest) -> Reply {
         view.freshness(Feed::Recalls),
         Selection { devices: Vec::from_iter(id), ..Selection::default() },
     );
-    let coverage = survey.recall_coverage(&selection, feed.state() == "current");
+    let coverage = survey.recall_coverage(&selection, feed.state() == FeedState::Current);
     let meta = fresh.meta(&view).covering(coverage_view(&coverage, Vec::from_iter(feed.warning())));
     Ok(fresh.list(&asked, taken.items, paging.page(taken.last, None, None), meta))
 }

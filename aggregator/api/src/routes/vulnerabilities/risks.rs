@@ -3,14 +3,14 @@
 use wardmesh_model::vulnerabilities::risks::{RankedAction, RankedDevice};
 use wardmesh_query::inventory::device_search::{Filter, Order, Position};
 use wardmesh_vulnerabilities::exposures::Urgency;
-use wardmesh_vulnerabilities::risk::Kind;
+use wardmesh_vulnerabilities::risk::{Kind, Remedy};
 
 use crate::http::choices::ActionOrders;
 use crate::http::coverage::coverage_view;
 use crate::http::page::{Paging, Rows};
 use crate::routes::inventory::devices::filter::FilterParameters;
 use crate::routes::prelude::*;
-use crate::routes::vulnerabilities::risks::view::{add_work, ranked_action, ranked_device};
+use crate::routes::vulnerabilities::risks::view::{ranked_action, ranked_device, with_work};
 
 mod rates;
 mod trend;
@@ -89,17 +89,21 @@ async fn list_risk_actions(api: Api, request: ListRequest) -> Reply {
             actions,
             |(rank, _)| rank.to_be_bytes(),
             |(_, (remedy, action))| {
-                ranked_action(remedy, action, &found.assessor.catalogue, deadlines)
+                (
+                    ranked_action(remedy, action, &found.assessor.catalogue, deadlines),
+                    Remedy::clone(remedy),
+                )
             },
         );
         taken.map(|taken| {
             (taken.items, paging.page(taken.last, filter.seen_since, None), selection.coverage())
         })
     });
-    let (mut rows, page, coverage) = ranked.await??;
+    let (rows, page, coverage) = ranked.await??;
     let view = api.view(&asked);
     let sites = Vec::from_iter(asked.parameters().all("site").filter_map(|id| id.parse().ok()));
-    rows.iter_mut().for_each(|row| add_work(row, &view, &sites));
+    let rows =
+        rows.into_iter().map(|(row, remedy)| with_work(row, &remedy, &view, &sites)).collect();
     Ok(fresh.list(
         &asked,
         rows,

@@ -78,8 +78,8 @@ async fn list_figures(api: Api, request: ListRequest) -> Reply {
             (id.clone(), values(Some(here(&measured)), with_listed.map(here), figure.key, days))
         });
         FigureView {
-            key: figure.key,
-            title: figure.title,
+            key: figure.key.to_owned(),
+            title: figure.title.to_owned(),
             list: format!("/console{}", figure.list),
             share: figure.is_share,
             counts_devices: figure.counts_devices(),

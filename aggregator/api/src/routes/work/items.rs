@@ -2,11 +2,14 @@
 
 use std::borrow::Cow;
 
+use wardmesh_domain::state::detection::work::Origin;
+use wardmesh_domain::state::detection::work::Task;
 use wardmesh_domain::state::detection::work::{Progress, WorkItem};
 use wardmesh_inventory::cmms::unseen::Unseen;
+use wardmesh_model::work::items::WorkKind;
+use wardmesh_model::work::items::WorkStatus;
 use wardmesh_model::work::items::{ActionWork, WorkNote, WorkView};
 use wardmesh_query::work::items::progress::SELECTION_PREFIX;
-use wardmesh_vulnerabilities::exposures::Urgency;
 
 use crate::http::choices::WorkStatuses;
 use crate::http::page::Taken;
@@ -40,24 +43,38 @@ pub(crate) fn action_work(view: &View<'_>, item: &WorkItem) -> ActionWork {
     }
 }
 
-fn status(item: &WorkItem, now: Timestamp) -> &'static str {
+fn status(item: &WorkItem, now: Timestamp) -> WorkStatus {
     match item.closed_at {
-        Some(_) => "closed",
-        None if item.is_overdue(now) => "overdue",
-        None => "open",
+        Some(_) => WorkStatus::Closed,
+        None if item.is_overdue(now) => WorkStatus::Overdue,
+        None => WorkStatus::Open,
     }
 }
 
-fn work_view(view: &View<'_>, item: Cow<'_, WorkItem>) -> WorkView {
+/// An item whose urgency is still to be found. That takes long, and so is done outside the state's lock.
+struct Unrated {
+    view: WorkView,
+    /// `None` if it is closed.
+    task: Option<Task>,
+}
+
+fn unrated(view: &View<'_>, item: &WorkItem, read_only: bool) -> Unrated {
+    let task = item.closed_at.is_none().then(|| item.task.clone());
+    Unrated { view: work_view(view, item, read_only), task }
+}
+
+fn work_view(view: &View<'_>, item: &WorkItem, read_only: bool) -> WorkView {
     let now = view.at();
     let ((done, total), task) = (item.tally(), &item.task);
     WorkView {
         id: item.number,
         title: item.title.clone(),
-        kind: if task.subject.starts_with(SELECTION_PREFIX) {
-            "selection"
-        } else {
-            task.origin.as_str()
+        kind: match task.origin {
+            _ if task.subject.starts_with(SELECTION_PREFIX) => WorkKind::Selection,
+            Origin::Advisory => WorkKind::Advisory,
+            Origin::Recall => WorkKind::Recall,
+            Origin::Remedy => WorkKind::Remedy,
+            Origin::Finding => WorkKind::Finding,
         },
         subject: task.subject.clone(),
         sites: task.sites.to_vec(),
@@ -70,8 +87,7 @@ fn work_view(view: &View<'_>, item: Cow<'_, WorkItem>) -> WorkView {
             .collect(),
         severity: task.severity,
         urgency: None,
-        task: item.closed_at.is_none().then(|| task.clone()),
-        status: status(&item, now),
+        status: status(item, now),
         owner: given(&item.owner),
         owner_name: view.owner_name(&item.owner),
         due: time(item.due),
@@ -92,7 +108,7 @@ fn work_view(view: &View<'_>, item: Cow<'_, WorkItem>) -> WorkView {
         created_at: time(item.created.0),
         created_by: item.created.1.clone(),
         closed_at: time_of(item.closed_at),
-        read_only: matches!(item, Cow::Owned(_)),
+        read_only,
     }
 }
 
@@ -102,23 +118,27 @@ fn number(id: &str) -> Result<u64, Problem> {
         .map_err(|_| Problem::parameter("id", "must be the number of a work item"))
 }
 
-async fn add_urgencies(api: &Api, asked: &Asked, items: &mut [WorkView]) -> Result<(), Problem> {
-    let open = items.iter_mut().filter_map(|item| Some((item.task.take()?, &mut item.urgency)));
+async fn with_urgencies(
+    api: &Api,
+    asked: &Asked,
+    mut items: Vec<Unrated>,
+) -> Result<Vec<WorkView>, Problem> {
+    let open =
+        items.iter_mut().filter_map(|item| Some((item.task.take()?, &mut item.view.urgency)));
     let (tasks, members): (Vec<_>, Vec<_>) = open.unzip();
     for (member, urgency) in members.into_iter().zip(api.urgencies(asked, &tasks).await?) {
-        *member = urgency.map(Urgency::as_str);
+        *member = urgency;
     }
-    Ok(())
+    Ok(items.into_iter().map(|item| item.view).collect())
 }
 
 async fn find(api: &Api, asked: &Asked, number: u64) -> Result<WorkView, Problem> {
-    let mut item = {
+    let item = {
         let view = api.view(asked);
         let item = view.work_item(number).ok_or_else(|| Problem::no_such("work item", number))?;
-        work_view(&view, item)
+        unrated(&view, &item, matches!(item, Cow::Owned(_)))
     };
-    add_urgencies(api, asked, std::slice::from_mut(&mut item)).await?;
-    Ok(item)
+    Ok(with_urgencies(api, asked, vec![item]).await?.remove(0))
 }
 
 /// List work items
@@ -136,13 +156,13 @@ async fn find(api: &Api, asked: &Asked, number: u64) -> Result<WorkView, Problem
         PageParameters, ReadParameters),
     responses((status = 200, body = List<WorkView>)))]
 async fn list_work(api: Api, request: ListRequest) -> Reply {
-    let Taken { mut items, last } = page_of(&api, &request).await?;
+    let Taken { items, last } = page_of(&api, &request).await?;
     let ListRequest { asked, paging, fresh } = &request;
-    add_urgencies(&api, asked, &mut items).await?;
+    let items = with_urgencies(&api, asked, items).await?;
     Ok(fresh.list(asked, items, paging.page(last, None, None), fresh.meta(&api.view(asked))))
 }
 
-async fn page_of(api: &Api, request: &ListRequest) -> Result<Taken<WorkView>, Problem> {
+async fn page_of(api: &Api, request: &ListRequest) -> Result<Taken<Unrated>, Problem> {
     let parameters = request.asked.parameters();
     let (statuses, sites) = (
         parameters.all_of("status", &WorkStatuses::words())?,
@@ -190,10 +210,7 @@ async fn page_of(api: &Api, request: &ListRequest) -> Result<Taken<WorkView>, Pr
             here.units.retain(|unit| {
                 sites.is_empty() || unit.site.as_ref().is_some_and(|site| sites.contains(site))
             });
-            WorkView {
-                read_only: matches!(item, Cow::Owned(_)),
-                ..work_view(&view, Cow::Borrowed(&here))
-            }
+            unrated(&view, &here, matches!(item, Cow::Owned(_)))
         },
     )
 }

@@ -189,7 +189,7 @@ async fn list_view_sinks(api: Api, request: ListRequest) -> Reply {
             .topics
             .iter()
             .filter(|topic| matches!(topic, Topic::Work | Topic::Views | Topic::Assignments))
-            .map(|topic| topic.as_str())
+            .copied()
             .collect();
         (!topics.is_empty()).then_some((one, topics))
     });

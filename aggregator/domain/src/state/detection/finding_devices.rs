@@ -27,7 +27,7 @@ pub enum Role {
     Reached,
 }
 
-wardmesh_common::serialize_as_str!(Role);
+wardmesh_common::words_in_json!(Role);
 
 words!(Role { Affected => "affected", Reached => "reached" });
 

@@ -45,7 +45,7 @@ pub enum Status {
     Resolved,
 }
 
-wardmesh_common::serialize_as_str!(Status);
+wardmesh_common::words_in_json!(Status);
 
 words!(Status {
     Open => "open",

@@ -19,6 +19,7 @@ pub enum Verdict {
 }
 
 words!(Verdict { TruePositive => "true_positive", Benign => "benign", FalsePositive => "false_positive" });
+wardmesh_common::words_in_json!(Verdict);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Handling {

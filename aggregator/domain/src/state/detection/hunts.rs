@@ -151,6 +151,10 @@ record!(Search {
     has_failed_read
 });
 
+wardmesh_common::closed_set! {
+    pub enum HuntState { Running = "running", Watching = "watching", Done = "done", Lost = "lost" }
+}
+
 impl Search {
     fn of_v1(hunt: &Hunt) -> Self {
         let progress = &hunt.progress;
@@ -172,19 +176,18 @@ impl Search {
         }
     }
 
-    /// `running`, `lost`, `watching` or `done`.
-    pub fn state(&self, now: Timestamp) -> &'static str {
+    pub fn state(&self, now: Timestamp) -> HuntState {
         match self.past {
-            Some((_, reported)) if now.since(reported) > SILENT_AFTER => "lost",
-            Some(_) => "running",
-            None if self.options.watch_until > Some(now) => "watching",
-            None => "done",
+            Some((_, reported)) if now.since(reported) > SILENT_AFTER => HuntState::Lost,
+            Some(_) => HuntState::Running,
+            None if self.options.watch_until > Some(now) => HuntState::Watching,
+            None => HuntState::Done,
         }
     }
 
     /// Whether the search of the archive has just begun. Its first report shows how common an indicator is.
     pub fn awaits_history(&self, now: Timestamp) -> bool {
-        self.state(now) == "running"
+        self.state(now) == HuntState::Running
             && self.past.is_some_and(|(cursor, _)| cursor == EventRef::default())
     }
 
@@ -351,7 +354,7 @@ impl State {
         let (active, ended): (Vec<_>, Vec<_>) = self
             .own_searches(&new.tenant)
             .chain([new])
-            .partition(|one| one.live.is_some() || one.state(new.at) == "running");
+            .partition(|one| one.live.is_some() || one.state(new.at) == HuntState::Running);
         let mut spent = [0; 3];
         let mut fits = |search: &&Search| {
             spent.iter_mut().zip(search.cost()).for_each(|(sum, cost)| *sum += cost);

@@ -2,6 +2,7 @@
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
 use wardmesh_common::indicator::Indicator;
+use wardmesh_common::indicator::IndicatorKind;
 use wardmesh_common::rule::RuleName;
 
 use super::context::Share;
@@ -114,8 +115,10 @@ impl IndicatorHit {
     }
 
     /// `address`, `network`, `domain`, `client` or `certificate`.
-    pub fn kind(&self) -> &'static str {
-        self.indicator.parse::<Indicator>().map_or("network", |indicator| indicator.kind())
+    pub fn kind(&self) -> IndicatorKind {
+        self.indicator
+            .parse::<Indicator>()
+            .map_or(IndicatorKind::Network, |indicator| indicator.kind())
     }
 
     /// Adds the earlier matches and applies the limit of devices.
@@ -238,7 +241,7 @@ impl State {
         }
         let is_attack = next.severity >= Severity::High && !next.detail.contains_key(WIDESPREAD);
         next.title = title(&next, context.device_count as usize);
-        next.detail.insert("kind".to_owned(), first.kind().to_owned());
+        next.detail.insert("kind".to_owned(), first.kind().to_string());
 
         let template = Member::of(&next, DeviceId::default());
         let Some(finding) = self.put_finding(entry, next, !newcomers.is_empty()) else { return };

@@ -41,7 +41,7 @@ pub enum HostRole {
     Administration,
 }
 
-wardmesh_common::serialize_as_str!(HostRole);
+wardmesh_common::words_in_json!(HostRole);
 
 words!(HostRole {
     Scanner => "scanner",

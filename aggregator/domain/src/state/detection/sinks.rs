@@ -34,7 +34,7 @@ pub enum SinkType {
     Alertmanager,
 }
 
-wardmesh_common::serialize_as_str!(SinkType);
+wardmesh_common::words_in_json!(SinkType);
 
 words!(SinkType { Webhook => "webhook", Syslog => "syslog", Email => "email", Splunk => "splunk", Alertmanager => "alertmanager" });
 
@@ -59,7 +59,7 @@ pub enum Format {
     Text,
 }
 
-wardmesh_common::serialize_as_str!(Format);
+wardmesh_common::words_in_json!(Format);
 
 words!(Format {
     Json => "json",
@@ -93,7 +93,7 @@ pub enum Topic {
     Digest,
 }
 
-wardmesh_common::serialize_as_str!(Topic);
+wardmesh_common::words_in_json!(Topic);
 
 words!(Topic { Findings => "findings", Exposures => "exposures", Audit => "audit", Heartbeat => "heartbeat", Work => "work", Views => "views", Assignments => "assignments", Digest => "digest" });
 

@@ -29,7 +29,7 @@ pub enum Listing {
     PolicyRules,
 }
 
-wardmesh_common::serialize_as_str!(Listing);
+wardmesh_common::words_in_json!(Listing);
 
 words!(Listing {
     Devices => "devices",

@@ -40,7 +40,7 @@ pub enum Progress {
     Removed,
 }
 
-wardmesh_common::serialize_as_str!(Progress);
+wardmesh_common::words_in_json!(Progress);
 
 words!(Progress { Open => "open", Fixed => "fixed", Done => "done", Deferred => "deferred", Removed => "removed" });
 

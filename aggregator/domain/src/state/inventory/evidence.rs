@@ -72,7 +72,7 @@ pub enum Field {
     Lifecycle,
 }
 
-wardmesh_common::serialize_as_str!(Field);
+wardmesh_common::words_in_json!(Field);
 
 words!(Field {
     Class => "class",
@@ -112,7 +112,7 @@ pub enum Criticality {
     Critical,
 }
 
-wardmesh_common::serialize_as_str!(Criticality);
+wardmesh_common::words_in_json!(Criticality);
 
 words!(Criticality { Low => "low", Medium => "medium", High => "high", Critical => "critical" });
 
@@ -135,6 +135,7 @@ words!(Lifecycle {
     Approved => "approved",
     Retired => "retired",
 });
+wardmesh_common::words_in_json!(Lifecycle);
 
 /// One source's support for one value of a field.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -38,7 +38,7 @@ pub enum Basis {
     Connections,
 }
 
-wardmesh_common::serialize_as_str!(Basis);
+wardmesh_common::words_in_json!(Basis);
 
 words!(Basis {
     Distance => "distance",

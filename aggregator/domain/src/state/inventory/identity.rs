@@ -113,6 +113,16 @@ impl Hash for Mark {
     }
 }
 
+wardmesh_common::closed_set! {
+    pub enum IdentityBasis {
+        Mac = "mac",
+        LocalMac = "local-mac",
+        Address = "address",
+        Equipment = "equipment",
+        Listed = "listed",
+    }
+}
+
 impl Identity {
     /// The MAC address, where that is what names it.
     #[must_use]
@@ -182,12 +192,12 @@ impl Identity {
 
     /// `mac`, `local-mac`, `address` or `equipment`.
     #[must_use]
-    pub const fn kind(&self) -> &'static str {
+    pub const fn kind(&self) -> IdentityBasis {
         match self {
-            Self::Mac { .. } => "mac",
-            Self::LocalMac { .. } => "local-mac",
-            Self::Address { .. } => "address",
-            Self::Equipment { .. } => "equipment",
+            Self::Mac { .. } => IdentityBasis::Mac,
+            Self::LocalMac { .. } => IdentityBasis::LocalMac,
+            Self::Address { .. } => IdentityBasis::Address,
+            Self::Equipment { .. } => IdentityBasis::Equipment,
         }
     }
 }

@@ -20,7 +20,7 @@ pub const ANSWERED: [Field; 6] =
     [Field::Class, Field::Vendor, Field::Model, Field::Platform, Field::Software, Field::Serial];
 
 /// A broad group of device classes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Category {
     /// Medical devices and clinical systems.
@@ -34,8 +34,6 @@ pub enum Category {
     /// Phones, tablets and consumer devices.
     Personal,
 }
-
-wardmesh_common::serialize_as_str!(Category);
 
 words!(Category {
     Medical => "medical",

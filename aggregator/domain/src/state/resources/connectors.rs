@@ -29,7 +29,7 @@ pub enum Source {
     Redmine,
 }
 
-wardmesh_common::serialize_as_str!(Source);
+wardmesh_common::words_in_json!(Source);
 
 words!(Source {
     NetBox => "netbox", List => "list", Taxii => "taxii",

@@ -30,6 +30,7 @@ words!(Team {
     Clinical => "clinical",
     Privacy => "privacy",
 });
+wardmesh_common::words_in_json!(Team);
 
 /// A desk or person, with a phone number, an e-mail address or both.
 #[derive(Clone, Debug, PartialEq, Eq)]

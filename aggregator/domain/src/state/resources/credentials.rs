@@ -34,7 +34,7 @@ pub enum Role {
     Admin,
 }
 
-wardmesh_common::serialize_as_str!(Role);
+wardmesh_common::words_in_json!(Role);
 
 words!(Role {
     Viewer => "viewer",

@@ -58,13 +58,17 @@ pub struct Session {
 
 record!(Session { tenant, name, at, login });
 
+wardmesh_common::closed_set! {
+    pub enum SignInMethod { Password = "password", Oidc = "oidc", Token = "token" }
+}
+
 impl Session {
     /// `token`, `oidc` or `password`.
-    pub fn method(&self) -> &'static str {
+    pub fn method(&self) -> SignInMethod {
         match self.login.token {
-            Some(_) => "token",
-            None if self.name.starts_with("oidc:") => "oidc",
-            None => "password",
+            Some(_) => SignInMethod::Token,
+            None if self.name.starts_with("oidc:") => SignInMethod::Oidc,
+            None => SignInMethod::Password,
         }
     }
 
@@ -157,7 +161,7 @@ impl State {
             login: login.clone(),
         };
         let method = match session.method() {
-            "password" if !self.is_v4_or_later() => "oidc",
+            SignInMethod::Password if !self.is_v4_or_later() => SignInMethod::Oidc,
             method => method,
         };
         let roles: Vec<_> = login.roles.iter().map(|role| role.as_str()).collect();

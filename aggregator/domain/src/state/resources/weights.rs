@@ -33,7 +33,7 @@ pub enum Factor {
     Mitigations,
 }
 
-wardmesh_common::serialize_as_str!(Factor);
+wardmesh_common::words_in_json!(Factor);
 
 words!(Factor {
     Exposures => "exposures",

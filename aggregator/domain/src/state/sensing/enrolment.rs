@@ -98,15 +98,23 @@ impl Entity for Token {
     }
 }
 
+wardmesh_common::closed_set! {
+    pub enum TokenState {
+        Open = "open",
+        Spent = "spent",
+        Expired = "expired",
+        Withdrawn = "withdrawn",
+    }
+}
+
 impl Token {
-    /// The token's status: `open`, `spent`, `expired` or `withdrawn`.
     #[must_use]
-    pub fn state(&self, now: Timestamp) -> &'static str {
+    pub fn state(&self, now: Timestamp) -> TokenState {
         match () {
-            () if self.withdrawn => "withdrawn",
-            () if self.used >= self.invite.uses => "spent",
-            () if now >= self.invite.until => "expired",
-            () => "open",
+            () if self.withdrawn => TokenState::Withdrawn,
+            () if self.used >= self.invite.uses => TokenState::Spent,
+            () if now >= self.invite.until => TokenState::Expired,
+            () => TokenState::Open,
         }
     }
 }
@@ -251,7 +259,8 @@ impl State {
             at,
             withdrawn: false,
         };
-        if !self.tables.tokens.admit(token, TOKENS_MAX, |known| known.state(at) != "open") {
+        if !self.tables.tokens.admit(token, TOKENS_MAX, |known| known.state(at) != TokenState::Open)
+        {
             return refused(format!(
                 "the limit of {TOKENS_MAX} open enrolment tokens is reached: revoke unused ones"
             ));
@@ -285,8 +294,8 @@ impl State {
             return sensor.admitted();
         }
         match token.state(at) {
-            "open" => {}
-            "spent" => {
+            TokenState::Open => {}
+            TokenState::Spent => {
                 let latest = admitted.last().map(|sensor| sensor.id);
                 self.contest(latest, at);
                 return refused("the token has admitted another machine: make another one");

@@ -56,7 +56,7 @@ pub enum Cause {
     Incomplete,
 }
 
-wardmesh_common::serialize_as_str!(Cause);
+wardmesh_common::words_in_json!(Cause);
 
 words!(Cause { NotBegun => "not-begun", NotSeen => "not-seen", Incomplete => "incomplete" });
 

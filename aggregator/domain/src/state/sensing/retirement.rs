@@ -1,5 +1,6 @@
 //! End dates and retirement of sites. A retired site keeps its history and admits no new events.
 
+use crate::state::sensing::enrolment::TokenState;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
@@ -110,9 +111,9 @@ impl State {
     ) -> Receipt {
         let Some(end) = self.site_end_mut(tenant, site) else { return Receipt::NotFound };
         end.retired_at.get_or_insert(entry.at);
-        let tokens = self
-            .tokens(tenant)
-            .filter(|token| token.invite.site == *site && token.state(entry.at) == "open");
+        let tokens = self.tokens(tenant).filter(|token| {
+            token.invite.site == *site && token.state(entry.at) == TokenState::Open
+        });
         for number in tokens.map(|token| token.number).collect::<Vec<_>>() {
             self.withdraw(tenant, number);
         }

@@ -113,24 +113,8 @@ macro_rules! coded {
 /// Gives a plain enum its API names and a one-byte encoding. The listed order is the encoding, so
 /// new variants go last.
 macro_rules! words {
-    ($type:ident { $($variant:ident => $word:literal),* $(,)? }) => {
-        impl $type {
-            /// All variants, in the order of their encoding.
-            pub const ALL: &'static [Self] = &[$(Self::$variant),*];
-
-            /// The variant's name in the API and in logs.
-            #[must_use]
-            pub const fn as_str(self) -> &'static str {
-                match self { $(Self::$variant => $word),* }
-            }
-        }
-
-        impl std::fmt::Display for $type {
-            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                f.write_str(self.as_str())
-            }
-        }
-
+    ($type:ident $words:tt) => {
+        wardmesh_common::words!($type $words);
         $crate::state::storage::record::coded!($type);
     };
 }

@@ -87,7 +87,10 @@ fn a_router_keeps_its_own_addresses_only() {
     // The fourth address that it does not claim shows what it is; from then on each has a device.
     assert_eq!(fleet.devices().len(), 1 + 36);
     let guest = fleet.state.devices_by_ip(&tenant(), [10, 9, 0, 39].into()).next().unwrap();
-    assert_eq!((guest.identity.kind(), guest.values(Field::Application)), ("address", vec!["LAB"]));
+    assert_eq!(
+        (guest.identity.kind().as_str(), guest.values(Field::Application)),
+        ("address", vec!["LAB"])
+    );
     let mut slow = Fleet::at(&["east"]);
     let mut feed = slow.feed(1);
     let leases = (0..40).map(|n| from_ip(sighting(PUMP, n * 2_000), [10, 9, 0, n as u8]));

@@ -76,7 +76,7 @@ fn inventory(fleet: &Fleet) -> Vec<String> {
     let line = |device: &Device| {
         let names = [(ROUTER, "router"), (ONE, "one"), (TWO, "two")];
         let name = names.iter().find(|(station, _)| device.mac() == Some(mac(station)));
-        let name = name.map_or(device.identity.kind(), |(_, name)| name);
+        let name = name.map_or(device.identity.kind().as_str(), |(_, name)| name);
         let mut words = vec![format!("{name}{}", if device.router { "*" } else { "" })];
         words.extend(device.ips.iter().map(|address| address.ip.to_string()));
         words.extend(device.ae_titles().into_iter().map(str::to_owned));

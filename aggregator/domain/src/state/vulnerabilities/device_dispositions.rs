@@ -31,6 +31,7 @@ pub enum Remedy {
 }
 
 words!(Remedy { Mitigated => "mitigated", Accepted => "accepted", Fixed => "fixed" });
+wardmesh_common::words_in_json!(Remedy);
 
 /// What is decided about a device and an advisory.
 #[derive(Clone, Debug, PartialEq, Eq)]

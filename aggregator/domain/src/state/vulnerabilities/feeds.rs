@@ -32,7 +32,7 @@ pub enum Feed {
     Recalls,
 }
 
-wardmesh_common::serialize_as_str!(Feed);
+wardmesh_common::words_in_json!(Feed);
 
 words!(Feed {
     Csaf => "csaf",

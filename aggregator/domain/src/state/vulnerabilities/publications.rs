@@ -101,7 +101,7 @@ pub enum ProductStatus {
     NotAffected,
 }
 
-wardmesh_common::serialize_as_str!(ProductStatus);
+wardmesh_common::words_in_json!(ProductStatus);
 
 words!(ProductStatus {
     Affected => "affected",

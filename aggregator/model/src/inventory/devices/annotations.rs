@@ -10,12 +10,12 @@ use crate::inventory::device_row::AttachmentView;
 use crate::members::Time;
 
 /// A note on a device.
-#[derive(Debug, Hash, Serialize, ToSchema)]
+#[derive(Debug, Hash, Deserialize, Serialize, ToSchema)]
 pub struct DeviceNote {
     /// Note ID.
     pub id: u64,
     /// Time it was added.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// Author.
     pub by: String,
@@ -24,7 +24,7 @@ pub struct DeviceNote {
 }
 
 /// A device's attachment and the hospital's own records of it.
-#[derive(Debug, Hash, Serialize, ToSchema)]
+#[derive(Debug, Hash, Deserialize, Serialize, ToSchema)]
 #[schema(as = DeviceContext)]
 pub struct SurroundingsView {
     /// The switch port or access point; null if no source has reported one.

@@ -1,8 +1,9 @@
 //! Changes to the labels of one device or many.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::{Categories, Criticalities, LifecycleLabels};
 use crate::members::{Change, given};
 
@@ -89,7 +90,7 @@ pub struct BulkLabels {
 }
 
 /// The result of labelling several devices.
-#[derive(Debug, serde::Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct Labelled {
     /// Number of selected devices.
     pub devices: usize,

@@ -1,14 +1,14 @@
 //! The facts behind a device's classification.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 
 /// A classified attribute of a device.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ClassifiedAttribute {
     /// `class`, `category`, `vendor`, `model`, `os`, `firmware` or `serial`.
-    pub field: &'static str,
+    pub field: String,
     /// Attribute value.
     pub value: String,
     /// Confidence from 0 to 1,000. It ranks evidence and is not a probability.
@@ -20,7 +20,7 @@ pub struct ClassifiedAttribute {
 }
 
 /// An observed value, service or label that supports a classification.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct SupportingFact {
     /// Source attribute, such as `dhcp.vendor_class`.
     pub key: String,

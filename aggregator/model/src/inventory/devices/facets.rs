@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 
 /// Counts of the devices that pass the filters.
-#[derive(Serialize, ToSchema)]
+#[derive(Default, Deserialize, Serialize, ToSchema)]
 pub struct DeviceFacets {
     /// Number of devices.
     pub total: usize,
@@ -20,7 +20,7 @@ pub struct DeviceFacets {
 }
 
 /// The values of one attribute.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 pub struct DeviceFacet {
     /// The most frequent values.
     pub values: Vec<DeviceFacetValue>,
@@ -29,7 +29,7 @@ pub struct DeviceFacet {
 }
 
 /// The devices that share a value.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 pub struct DeviceFacetValue {
     /// The value; null for devices without one.
     pub value: Option<String>,

@@ -1,16 +1,17 @@
 //! A device's changes over time.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
 use crate::members::Time;
 
 /// An entry in a device's history.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = DeviceChanged)]
 pub struct ChangeView {
     /// Time of the change.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub at: Time,
     /// Change type: an evidence field such as `class`; `site`, `ip`, `service` or `finding`; or a
     /// user action (`label`, `merge`, `split`).
@@ -20,7 +21,8 @@ pub struct ChangeView {
     /// Source attribute or finding ID.
     pub source: Option<String>,
     /// Site of the observation.
-    pub site: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub site: Option<SiteId>,
     /// User who made the change.
     pub by: Option<String>,
     /// Reason given by the user.

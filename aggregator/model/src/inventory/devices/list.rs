@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 
 /// The devices that share some values.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 pub struct DeviceCount {
     /// The value of each `by` attribute; null for devices without one.
     pub values: BTreeMap<String, Option<String>>,

@@ -1,13 +1,13 @@
 //! Imported equipment lists.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
 use crate::members::Time;
 
 /// An imported equipment list.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct EquipmentList {
     /// `default`, a given name, `site:SITE` or `site:SITE:NAME`.
     pub name: String,
@@ -19,8 +19,10 @@ pub struct EquipmentList {
     /// Number of entries matched to a device.
     pub matched: u64,
     /// Time of the latest import that changed it.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub changed_at: Time,
     /// Whether that import is still running or was cut off, so that old and new entries are mixed.
+    #[serde(default)]
+    #[schema(required = true)]
     pub incomplete: bool,
 }

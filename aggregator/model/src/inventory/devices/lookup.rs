@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 
 /// The valid values of the `class` filter.
-#[derive(Serialize, ToSchema)]
+#[derive(Deserialize, Serialize, ToSchema)]
 pub struct DeviceClasses {
     /// The classes that a pack defines or a device has, and `unknown`.
     pub classes: BTreeSet<String>,

@@ -1,19 +1,21 @@
 //! Differences between the equipment lists and the network.
 
-use serde::Serialize;
-use wardmesh_common::id::SiteId;
+use serde::{Deserialize, Serialize};
+use wardmesh_common::id::{DeviceId, SiteId};
 
 use crate::ToSchema;
 
 /// A discrepancy between observed devices and the CMMS inventory.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Reconciled)]
 pub struct ReconciledView {
     /// `unlisted` (on the network but not in the CMMS), `unseen` (in the CMMS but never observed)
     /// or `differing` (values conflict).
-    pub kind: &'static str,
+    #[schema(value_type = String, example = "unlisted")]
+    pub kind: Discrepancy,
     /// Device ID.
-    pub device: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub device: Option<DeviceId>,
     /// Hospital asset tag.
     pub asset_tag: Option<String>,
     /// Serial number.
@@ -38,13 +40,17 @@ pub struct ReconciledView {
 }
 
 /// A field whose CMMS and observed values differ.
-#[derive(Clone, Debug, Serialize, ToSchema)]
+#[derive(Clone, Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = Difference)]
 pub struct DifferenceView {
     /// Field name: `vendor`, `model`, `serial` or `firmware`.
-    pub field: &'static str,
+    pub field: String,
     /// CMMS value.
     pub listed: String,
     /// Observed value.
     pub seen: String,
+}
+
+wardmesh_common::closed_set! {
+    pub enum Discrepancy { Unlisted = "unlisted", Unseen = "unseen", Differing = "differing" }
 }

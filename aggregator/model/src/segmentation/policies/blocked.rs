@@ -2,27 +2,27 @@
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::resources::segmentation::Direction;
-use wardmesh_segmentation::blocked::Verdict;
 
 use crate::ToSchema;
 use crate::members::Time;
+use crate::sets::BlockedVerdict;
+use crate::sets::Direction;
 
 /// The blocked calls of one service between the devices and one network.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct BlockedCalls {
     /// Identifies them at their site.
     pub id: String,
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// `interruption` or `violation`, after the finding that they raise, or `stopped` for a stranger's or a covered computer's.
-    #[schema(value_type = String)]
-    pub verdict: Verdict,
+    #[schema(value_type = String, example = "violation")]
+    pub verdict: BlockedVerdict,
     /// The reason to take an interruption for care, or that the calls are a computer's.
-    pub reason: Option<&'static str>,
+    pub reason: Option<String>,
     /// `outbound` if a device called, else `inbound`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "inbound")]
     pub direction: Direction,
     /// Such as `tcp 4601`.
     pub service: String,
@@ -37,7 +37,7 @@ pub struct BlockedCalls {
     /// Number of the policy's devices.
     pub devices: usize,
     /// Time of the last packet.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_seen: Time,
     /// The entry that blocks them.
     pub entry: String,
@@ -57,13 +57,13 @@ pub struct AllowCalls {
 }
 
 /// One entry of a policy.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct RuleUse {
     /// Its position, from 1.
     pub number: u32,
     /// Such as `allow outbound role:pacs tcp 104`.
     pub entry: String,
     /// Time of the last recorded packet that it decides on; null if there is none.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub last_used: Option<Time>,
 }

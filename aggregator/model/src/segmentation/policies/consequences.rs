@@ -1,9 +1,10 @@
 //! What containing a finding would interrupt.
 
 use crate::ToSchema;
+use serde::Deserialize;
 
 /// The effects of responding to a finding, at all of its sites.
-#[derive(ToSchema)]
+#[derive(Deserialize, ToSchema)]
 pub struct FindingConsequences {
     /// The finding's own site; for an incident, that of its gravest step.
     pub site: String,
@@ -30,7 +31,7 @@ pub struct FindingConsequences {
 }
 
 /// The medical devices of one class that call a server.
-#[derive(ToSchema)]
+#[derive(Deserialize, ToSchema)]
 pub struct DependentDevices {
     /// The server's device ID.
     pub server: String,

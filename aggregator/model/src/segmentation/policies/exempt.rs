@@ -7,10 +7,10 @@ use wardmesh_domain::state::resources::segmentation::Prefix;
 use crate::ToSchema;
 
 /// A site's do-not-block list. Central stations are exempt without being listed.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct DoNotBlock {
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Addresses and prefixes.
     pub addresses: Vec<String>,

@@ -4,6 +4,7 @@ use serde::Deserialize;
 use wardmesh_domain::state::resources::segmentation::{Ports, Prefix};
 
 use crate::ToSchema;
+#[cfg(feature = "testkit")]
 use crate::choices::PolicyLevels;
 
 /// The devices and the traffic to learn from. It needs `networks`, or at least one of `class`, `vendor` and `model`.

@@ -1,13 +1,14 @@
 //! What each group of hosts can reach.
 
-use serde::Serialize;
-use wardmesh_domain::state::resources::segmentation::{Direction, Family};
-use wardmesh_segmentation::reach::Kind;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
+use crate::sets::Direction;
+use crate::sets::Family;
+use crate::sets::ServiceKind;
 
 /// The verdict of the rules for every address and service.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ReachTable {
     /// They divide all services, for each direction and IP family.
     pub columns: Vec<ReachColumn>,
@@ -16,26 +17,27 @@ pub struct ReachTable {
 }
 
 /// Services that have the same verdict for every address.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ReachColumn {
     /// `outbound` if the device opens the connection, else `inbound`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "inbound")]
     pub direction: Direction,
     /// `ipv4` or `ipv6`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "ipv4")]
     pub family: Family,
     /// `ransomware-paths`, `administration`, `web`, `dhcp` or `other`.
-    #[schema(value_type = String)]
-    pub kind: Kind,
+    #[schema(value_type = String, example = "web")]
+    pub kind: ServiceKind,
     /// Such as `tcp 22-23`, `icmp` or `other protocols`.
     pub services: Vec<String>,
 }
 
 /// Addresses at the other end.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ReachRow {
     /// `peer`, `network`, `multicast`, `other-internal` or `internet`.
-    pub kind: &'static str,
+    #[schema(value_type = String, example = "peer")]
+    pub kind: ReachRowKind,
     /// Display name.
     pub name: String,
     /// Its addresses.
@@ -45,16 +47,17 @@ pub struct ReachRow {
 }
 
 /// The verdict for one row and column.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ReachCell {
     /// `open`, `closed`, or `hosts` if it is open only for some.
-    pub state: &'static str,
+    #[schema(value_type = String, example = "open")]
+    pub state: ReachState,
     /// The addresses and prefixes for which it is open, if the state is `hosts`.
     pub hosts: Vec<String>,
 }
 
 /// Hosts with the same access to the devices.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ReachGroup {
     /// `inbound` if they may reach the devices, `outbound` if the devices may reach them, or `cut-off`.
     pub side: String,
@@ -70,4 +73,15 @@ pub struct ReachGroup {
     pub wide_open: bool,
     /// The names of all its members.
     pub members: Vec<String>,
+}
+
+wardmesh_common::closed_set! {
+    pub enum ReachRowKind {
+        Peer = "peer",
+        Network = "network",
+        Multicast = "multicast",
+        OtherInternal = "other-internal",
+        Internet = "internet",
+    }
+    pub enum ReachState { Open = "open", Closed = "closed", Hosts = "hosts" }
 }

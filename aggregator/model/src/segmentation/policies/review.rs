@@ -2,15 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use wardmesh_common::id::{DeviceId, SiteId};
-use wardmesh_segmentation::needs::Status;
 
 use crate::ToSchema;
 use crate::segmentation::policies::reach::{ReachGroup, ReachTable};
+use crate::sets::NeedStatus;
+use crate::sets::PolicyQuestionKind;
 
 /// The facts to know before approving a policy. A patch and a block have only `cautions`.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Default, Deserialize, Serialize, ToSchema)]
 #[schema(as = PolicyReview)]
 pub struct ReviewView {
     /// The traffic that these classes may need although the history lacks it.
@@ -28,24 +29,24 @@ pub struct ReviewView {
 }
 
 /// A need of a class.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = PolicyNeed)]
 pub struct NeedView {
     /// Its name, such as `alarms`.
-    pub need: &'static str,
+    pub need: String,
     /// The question for clinical engineering.
-    pub question: &'static str,
+    pub question: String,
     /// The profile or standard that describes it.
-    pub source: &'static str,
+    pub source: String,
     /// `seen` in the history, `allowed` by the rules, or `open`.
-    #[schema(value_type = String)]
-    pub status: Status,
+    #[schema(value_type = String, example = "seen")]
+    pub status: NeedStatus,
     /// For an open need, the hosts that serve it for other classes or sites.
     pub hosts: Vec<String>,
 }
 
 /// A network that may use any port but those of administration.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct CareNetwork {
     /// Its prefix.
     pub prefix: String,
@@ -54,7 +55,7 @@ pub struct CareNetwork {
 }
 
 /// A doubtful host.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct HostDecision {
     /// Its address.
     pub address: String,
@@ -63,12 +64,13 @@ pub struct HostDecision {
 }
 
 /// A question whose answer can change the rules.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct PolicyQuestion {
     /// A need's name, a network's prefix, or `dns:NAME`.
     pub id: String,
     /// `need`, `network` or `name`.
-    pub kind: &'static str,
+    #[schema(value_type = String, example = "need")]
+    pub kind: PolicyQuestionKind,
     /// The question.
     pub question: String,
     /// The traffic that is blocked without an answer.
@@ -78,14 +80,14 @@ pub struct PolicyQuestion {
 }
 
 /// A warning about the rules.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct PolicyCaution {
     /// Such as `flat-network` or `ipv6-open`.
-    pub kind: &'static str,
+    pub kind: String,
     /// Whether the rules leave open what they are meant to close.
     pub severe: bool,
     /// A few words.
-    pub headline: &'static str,
+    pub headline: String,
     /// The whole text.
     pub text: String,
     /// The hosts, networks, services or formats that it is about.
@@ -93,20 +95,20 @@ pub struct PolicyCaution {
 }
 
 /// A device that the rules apply to.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ReviewedDevice {
     /// Device ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "dev_01JGZ8K3M5N7P9Q1R3S5T7V9WX")]
     pub id: DeviceId,
     /// Display name.
     pub name: String,
 }
 
 /// One revision at one site, as its approval shows it.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct SiteReview {
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Revision number.
     pub revision: u64,
@@ -137,7 +139,8 @@ pub struct SiteReview {
     /// Those of them that can still open a connection to the devices.
     pub hosts_after: Option<usize>,
     /// `closed`, `limited` or `open`, in the wider direction; null for a patch or a block.
-    pub internet: Option<&'static str>,
+    #[schema(value_type = Option<String>)]
+    pub internet: Option<InternetAccess>,
     /// The reach table as at most four groups of hosts for each side.
     pub groups: Vec<ReachGroup>,
     /// The recorded answer to each question that has one.
@@ -146,4 +149,8 @@ pub struct SiteReview {
     pub limits: Vec<String>,
     #[serde(flatten)]
     pub review: ReviewView,
+}
+
+wardmesh_common::closed_set! {
+    pub enum InternetAccess { Closed = "closed", Limited = "limited", Open = "open" }
 }

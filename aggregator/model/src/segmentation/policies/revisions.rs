@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::ToSchema;
 
 /// The differences between two revisions. An entry that moved is both removed and added.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct PolicyDiff {
     /// Older revision; 0 is an empty policy.
     pub from: u64,

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;
-use wardmesh_domain::state::resources::segmentation::{Direction, Peer, Prefix};
-use wardmesh_segmentation::level::Level;
+use wardmesh_domain::state::resources::segmentation::{Peer, Prefix};
 
 use crate::ToSchema;
 use crate::inventory::summary::NamedDevice;
 use crate::members::Time;
 use crate::segmentation::policies::review::ReviewView;
+use crate::sets::Direction;
+use crate::sets::PolicyLevel;
 use crate::system::data_gaps::PeriodWithoutData;
 
 /// The traffic to simulate on.
@@ -32,7 +33,7 @@ pub struct SimulatePolicy {
 }
 
 /// The result of a simulation.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct PolicySimulation {
     /// Policy name.
     pub name: String,
@@ -51,10 +52,10 @@ pub struct PolicySimulation {
 }
 
 /// The totals of a simulation at one site.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct SiteSimulation {
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// Number of devices that the policy applies to.
     pub devices: usize,
@@ -76,11 +77,11 @@ pub struct SiteSimulation {
 }
 
 /// The effect of one level.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct LevelEffect {
     /// `boundary`, `peers`, `services` or `contain`.
-    #[schema(value_type = String)]
-    pub level: Level,
+    #[schema(value_type = String, example = "contain")]
+    pub level: PolicyLevel,
     /// The site's other hosts.
     pub hosts_before: usize,
     /// Those of them that can still open a connection to the devices.
@@ -88,17 +89,17 @@ pub struct LevelEffect {
     /// Recorded flows that it would have blocked.
     pub blocked: u64,
     /// The traffic that it blocks, in words.
-    pub blocks: &'static str,
+    pub blocks: String,
     /// The needs that it leaves open.
-    pub open_needs: Vec<&'static str>,
+    pub open_needs: Vec<String>,
 }
 
 /// A test on the later half of the history, and the risks that no replay shows.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[schema(as = PolicyForecast)]
 pub struct ForecastView {
     /// End of the traffic from which trial rules were learned; null without traffic, and for a block.
-    #[schema(value_type = Option<String>)]
+    #[schema(value_type = Option<String>, format = DateTime)]
     pub learned_until: Option<Time>,
     /// Later flows that the trial rules would have blocked.
     pub blocked: u64,
@@ -107,26 +108,26 @@ pub struct ForecastView {
 }
 
 /// A reason that the next connection may be blocked.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ForecastRisk {
     /// `new-traffic`, `moving-address`, `leased-address`, `unseen-path`, `other-sites`, `open-need` or `limited-network`.
-    pub kind: &'static str,
+    pub kind: String,
     /// Description, with examples.
     pub text: String,
 }
 
 /// The flows between one device and one peer on one service.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct BlockedFlow {
     /// Site ID.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "st-jude")]
     pub site: SiteId,
     /// The policy's device.
     pub device: Option<NamedDevice>,
     /// Its address at the time.
     pub address: String,
     /// `outbound` if the device opened the flows, else `inbound`.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, example = "inbound")]
     pub direction: Direction,
     /// Address of the peer.
     pub peer: String,
@@ -143,10 +144,10 @@ pub struct BlockedFlow {
     /// Bytes in both directions.
     pub bytes: u64,
     /// Time of the first packet.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub first_seen: Time,
     /// Time of the last packet.
-    #[schema(value_type = String)]
+    #[schema(value_type = String, format = DateTime)]
     pub last_seen: Time,
     /// The entry that blocks them.
     pub entry: String,

@@ -1,11 +1,11 @@
 //! Whether one host can reach another.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 
 /// Whether a new connection passes the rules of a site.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ReachAnswer {
     /// The client's address.
     pub from: String,
@@ -20,7 +20,7 @@ pub struct ReachAnswer {
 }
 
 /// The verdict of one revision.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Deserialize, Serialize, ToSchema)]
 pub struct ReachVerdict {
     /// Policy name.
     pub policy: String,
@@ -29,11 +29,23 @@ pub struct ReachVerdict {
     /// `in-force`; `bypassed` if the connection stays within a subnet and meets no router; `missing` if the
     /// rules are gone; `unknown` for a list of addresses in your own rule; or `monitoring` or `simulated` for a revision
     /// that is not deployed.
-    pub state: &'static str,
+    #[schema(value_type = String, example = "in-force")]
+    pub state: Enforcement,
     /// Whether it allows the connection.
     pub passes: bool,
     /// The deciding entry.
     pub entry: String,
     /// Its position in the policy, from 1; null for an exemption or the default.
     pub rule: Option<usize>,
+}
+
+wardmesh_common::closed_set! {
+    pub enum Enforcement {
+        InForce = "in-force",
+        Bypassed = "bypassed",
+        Missing = "missing",
+        Unknown = "unknown",
+        Monitoring = "monitoring",
+        Simulated = "simulated",
+    }
 }

@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 
 use wardmesh_domain::documents::{Account, AccountHistory, LastSignIn, PROVIDER_PREFIX, Person};
 use wardmesh_model::access::people::PersonView;
+use wardmesh_model::access::people::{PersonState, TokenKind};
+use wardmesh_model::sets::SignInMethod;
 
 use crate::QueryApi;
 use crate::access::AccountKey;
 use crate::format::{given, time_of};
 use crate::view::View;
-use crate::view::people::{HeldToken, TokenKind};
+use crate::view::people::HeldToken;
 
 pub fn person_view(
     api: &QueryApi,
@@ -23,17 +25,17 @@ pub fn person_view(
     let is_local = !id.starts_with(PROVIDER_PREFIX);
     let history = view.access_record::<AccountHistory>(id).map(|one| one.value).unwrap_or_default();
     let state = if history.joined_to.is_some() {
-        "joined"
+        PersonState::Joined
     } else if person.is_disabled {
-        "disabled"
+        PersonState::Disabled
     } else if !is_local
         || account.as_ref().is_some_and(|account| Some(&account.key) == own_key.as_ref())
     {
-        "active"
+        PersonState::Active
     } else if view.is_invited(id) {
-        "invited"
+        PersonState::Invited
     } else {
-        "needs-enrolment"
+        PersonState::NeedsEnrolment
     };
     let tokens = tokens.get(id).map_or(&[][..], Vec::as_slice);
     let issued = tokens.iter().filter(|token| token.kind != TokenKind::Personal);
@@ -45,9 +47,9 @@ pub fn person_view(
         name: person.name,
         address: given(&person.address),
         roles: person.roles.to_vec(),
-        sites: person.sites.map(|sites| sites.iter().map(ToString::to_string).collect()),
+        sites: person.sites.map(|sites| sites.to_vec()),
         teams: person.teams,
-        method: if is_local { "password" } else { "oidc" },
+        method: if is_local { SignInMethod::Password } else { SignInMethod::Oidc },
         state,
         recovery_codes: account.as_ref().map(|account| account.recovery_codes.len()),
         issued_at: time_of(issued_at.copied()),

@@ -3,7 +3,7 @@
 use wardmesh_domain::state::resources::weights::Factor;
 use wardmesh_inventory::local_time::iso_date;
 use wardmesh_model::inventory::device_row::{Assessment, RiskReason, RiskView};
-use wardmesh_vulnerabilities::exposures::{Checked, Gap};
+use wardmesh_vulnerabilities::exposures::Checked;
 use wardmesh_vulnerabilities::risk::{Reason, Risk, level};
 
 pub fn risk_view(risk: &Risk<'_>) -> RiskView {
@@ -27,7 +27,7 @@ pub fn risk_view(risk: &Risk<'_>) -> RiskView {
             Checked::Partly(_) => Assessment::PartlyChecked,
             Checked::Not(_) => Assessment::NotChecked,
         },
-        assessment_reason: risk.checked.gap().map(Gap::in_words),
+        assessment_reason: risk.checked.gap().map(|gap| gap.in_words().into()),
         conflicts: risk.assessed.conflicts(),
     }
 }

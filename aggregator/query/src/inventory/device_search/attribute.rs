@@ -92,7 +92,12 @@ impl Attribute {
             Some(false) => "no",
             None => "",
         };
-        [level(risk.score()), risk.assessed.software_titles(), risk.checked.as_str(), exposed]
+        [
+            level(risk.score()).as_str(),
+            risk.assessed.software_titles(),
+            risk.checked.as_str(),
+            exposed,
+        ]
     }
 
     /// Replaces `cell` with the values of a device. That of an assessed attribute stays empty.
@@ -183,7 +188,7 @@ impl Attribute {
             Self::CriticalityInEffect => {
                 push(cell, in_effect::criticality(device).map(Criticality::as_str));
             }
-            Self::State => push(cell, [in_effect::state(device, absence)]),
+            Self::State => push(cell, [in_effect::state(device, absence).as_str()]),
             Self::Calls => push(cell, look_alikes::services(device)),
             Self::MacVendor => {
                 push(cell, row.unseen.is_none().then(|| look_alikes::registrant(device)))

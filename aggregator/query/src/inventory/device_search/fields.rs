@@ -6,11 +6,11 @@ use wardmesh_common::id::DeviceId;
 use wardmesh_domain::state::inventory::evidence::Lifecycle;
 use wardmesh_inventory::cmms::unseen::Unseen;
 use wardmesh_inventory::look_alikes::Part;
+use wardmesh_model::inventory::device_row::EquipmentState;
 use wardmesh_vulnerabilities::exposures::Urgency;
 use wardmesh_vulnerabilities::risk::{Remedy, Step};
 
 use super::{Attribute, Entry, Scored, Search, Slot, Test, keep};
-use crate::inventory::in_effect;
 use crate::lists::language::{Cell, Codes, Schema, Source, Table, Term, Value};
 
 pub static DEVICES: Schema = Schema {
@@ -56,7 +56,7 @@ crate::fields! { for<'a> |device: At<'a>|
     "owner" "Owner" Text => device.values(Attribute::Owner);
     "criticality" "Criticality" Level(CRITICALITIES) => device.values(Attribute::CriticalityInEffect);
     "life_support" "Life support" Flag => device.values(Attribute::LifeSupportInEffect);
-    "state" "State" Choice(in_effect::STATES) => device.values(Attribute::State);
+    "state" "State" Choice(EquipmentState::WORDS) => device.values(Attribute::State);
     "retired" "Retired on" Time => device.search.index.retired.get(&device.slot).copied();
     "approved" "Approved" Flag => device.lines(Attribute::Lifecycle).any(|stage| stage == Lifecycle::Approved.as_str());
     "tag" "Tags" Text => device.values(Attribute::Tag);

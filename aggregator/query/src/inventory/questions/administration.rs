@@ -5,10 +5,9 @@ use wardmesh_detection::behaviours::administrators::proposed;
 use wardmesh_domain::state::State;
 use wardmesh_domain::state::detection::settings::HostRole;
 use wardmesh_inventory::summary::DeviceSummary;
+use wardmesh_model::inventory::questions::QuestionKind;
 
 use super::{Dependents, Question, Subject, Topic, Write};
-
-pub const KIND: &str = "administration";
 
 /// `None` once every proposed host is listed, or the finding is resolved.
 pub fn open(state: &State, tenant: &TenantId, site: &SiteId) -> Option<Question> {
@@ -23,7 +22,7 @@ pub fn open(state: &State, tenant: &TenantId, site: &SiteId) -> Option<Question>
     });
     let subjects = Vec::from_iter(subjects);
     let topic = Topic {
-        kind: KIND,
+        kind: QuestionKind::Administration,
         text: "Does your IT administer or update other hosts from this one?".to_owned(),
         proposed: HostRole::Administration.as_str().to_owned(),
         alternatives: Vec::new(),

@@ -11,6 +11,7 @@ use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::inventory::source::Source;
 use wardmesh_inventory::summary::{DeviceSummary, built_in};
 use wardmesh_inventory::uses::{Standing, Use, site_of};
+use wardmesh_model::inventory::questions::QuestionKind;
 use wardmesh_segmentation::care::{Unzoned, unzoned};
 use wardmesh_segmentation::site::{Host, Site};
 
@@ -77,7 +78,7 @@ fn shared_address(host: &Host, behind: Vec<Dependents>) -> Option<Doubt> {
     };
     let proposed = shared.kind.as_str();
     let topic = Topic {
-        kind: "shared-address",
+        kind: QuestionKind::SharedAddress,
         text: text.to_owned(),
         proposed: proposed.to_owned(),
         alternatives: others(Use::ALL.iter().map(|kind| kind.as_str()), proposed),
@@ -110,7 +111,7 @@ fn zone(network: Unzoned<'_>) -> Doubt {
         zone => format!("Is '{zone}' the zone of this network?{caution}"),
     };
     let topic = Topic {
-        kind: "zone",
+        kind: QuestionKind::Zone,
         text,
         proposed: network.zone.to_owned(),
         alternatives: others(ZONES, network.zone),
@@ -155,7 +156,7 @@ fn home(site: &Site, Home { prefix, nearest, basis, .. }: &Home) -> Doubt {
         ),
     };
     let topic = Topic {
-        kind: "home",
+        kind: QuestionKind::Home,
         text,
         proposed: if is_shared { nearest.to_string() } else { String::new() },
         alternatives: if is_shared {
@@ -186,7 +187,7 @@ fn provisional_class(site: &Site, device: &Device) -> Option<Doubt> {
     let is_attacker = site.is_attacker(device.id);
     let proposed = if is_attacker { ordinary } else { current };
     let topic = Topic {
-        kind: "provisional-class",
+        kind: QuestionKind::ProvisionalClass,
         text: format!("Is the class of this host '{medical}' or '{ordinary}'?"),
         proposed: proposed.to_owned(),
         alternatives: others([medical, ordinary], proposed),
@@ -216,7 +217,7 @@ fn conflicting_answers(device: &Device) -> Option<Doubt> {
     );
     let classes = Vec::from_iter(answers.iter().map(|(class, _)| *class));
     let topic = Topic {
-        kind: "conflict",
+        kind: QuestionKind::Conflict,
         text: format!("Is the class of this device '{}'?", classes.join("' or '")),
         proposed: String::new(),
         alternatives: others(classes, ""),
@@ -241,7 +242,7 @@ fn conflict(device: &Device) -> Option<Doubt> {
     let current =
         device.value(claim.field).filter(|one| !is_same(claim.field, one, &claim.value))?;
     let topic = Topic {
-        kind: "conflict",
+        kind: QuestionKind::Conflict,
         text: format!("Is the {} of this device '{current}' or '{}'?", claim.field, claim.value),
         proposed: current.to_owned(),
         alternatives: vec![claim.value.to_string()],

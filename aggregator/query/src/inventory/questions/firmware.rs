@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use wardmesh_common::wording::counted;
 use wardmesh_inventory::cmms::units::{Dispute, answer_key};
+use wardmesh_model::inventory::questions::QuestionKind;
 
 use super::{Dependents, Question, Subject, Topic, Write};
 use crate::inventory::device_search::{Attribute, Filter, Selection, Test};
@@ -56,7 +57,7 @@ fn question(mut groups: Vec<Alike<'_>>) -> Option<Question> {
         evidence = format!("{evidence} They differ for {others} more.");
     }
     let topic = Topic {
-        kind: "conflict",
+        kind: QuestionKind::Conflict,
         text: format!("Which list has the right firmware for {name}?"),
         proposed,
         alternatives,

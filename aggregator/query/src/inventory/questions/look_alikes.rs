@@ -11,6 +11,7 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::wording::counted;
 use wardmesh_domain::documents::{FleetAnswer, Ruling};
 use wardmesh_inventory::look_alikes::{Part, Wording};
+use wardmesh_model::inventory::questions::QuestionKind;
 
 use self::offers::Offer;
 use super::{Dependents, Question, Subject, Topic, Write};
@@ -19,8 +20,6 @@ use crate::lists::language::quoted;
 
 pub mod offers;
 mod samples;
-
-pub const KIND: &str = "look-alikes";
 
 /// The answers that name no class.
 pub const MIXED: &str = "mixed";
@@ -235,7 +234,7 @@ impl<'a> Draft<'a> {
             offers,
         };
         let topic = Topic {
-            kind: KIND,
+            kind: QuestionKind::LookAlikes,
             text: format!("What are the devices that {} {}?", wording.verb, wording.object),
             proposed: proposed.unwrap_or_default(),
             alternatives: vec![MIXED.to_owned(), IGNORE.to_owned()],

@@ -6,6 +6,7 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::profile::Category;
 use wardmesh_domain::state::inventory::source::Source;
+use wardmesh_model::inventory::questions::QuestionKind;
 use wardmesh_vulnerabilities::exposures::Assessed;
 
 use super::{Dependents, Question, Subject, Topic, Write};
@@ -35,7 +36,7 @@ impl ModelQuestions {
                 let name = format!("{} {}", identity.vendor(), identity.name()).trim().to_owned();
                 let others = others.iter().map(|one| one.product.clone());
                 let topic = Topic {
-                    kind: "product",
+                    kind: QuestionKind::Product,
                     text: format!("Which of the sources' products is {name}?"),
                     proposed: first.product.clone(),
                     alternatives: others.chain([NONE.to_owned()]).collect(),

@@ -5,7 +5,9 @@ use wardmesh_domain::documents::ServiceStatement;
 use wardmesh_domain::state::intents::Note;
 use wardmesh_domain::state::resources::documents::Change;
 use wardmesh_inventory::cmms::service::{self, Absence, Author, IN_SERVICE, OUT_OF_SERVICE};
-use wardmesh_model::inventory::units::{NewServiceState, OutOfService, ServiceState};
+use wardmesh_model::inventory::units::{
+    NewServiceState, OutOfService, ServiceSource, ServiceState, ServiceStatus,
+};
 
 use super::AnyDevice;
 use crate::format::{deadline, time, time_of};
@@ -16,15 +18,19 @@ use crate::{Error, QueryApi};
 pub fn service_state_of(absence: Option<Absence<'_>>) -> ServiceState {
     ServiceState {
         service_state: if absence.is_some_and(|one| one.has_begun) {
-            OUT_OF_SERVICE
+            ServiceStatus::OutOfService
         } else {
-            IN_SERVICE
+            ServiceStatus::InService
         },
         out_of_service: absence.map(|one| OutOfService {
             reason: one.reason.to_owned(),
             from: time(one.from),
             until: time_of(one.until),
-            source: if one.author == Author::List { "list" } else { "person" },
+            source: if one.author == Author::List {
+                ServiceSource::List
+            } else {
+                ServiceSource::Person
+            },
         }),
     }
 }

@@ -257,7 +257,8 @@ fn choice(words: &[&str], text: &str) -> Result<usize, String> {
 /// The lowest and the highest number that a text stands for.
 fn numbers(kind: Type, text: &str) -> Result<[f64; 2], String> {
     let lower = text.to_lowercase();
-    if let Some((_, scores)) = LEVELS.iter().find(|(name, _)| kind == Type::Score && *name == lower)
+    if let Some((_, scores)) =
+        LEVELS.iter().find(|(name, _)| kind == Type::Score && name.as_str() == lower)
     {
         return Ok([*scores.start(), *scores.end()].map(f64::from));
     }

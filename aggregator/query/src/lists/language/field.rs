@@ -88,7 +88,7 @@ impl Type {
             (Value::Number(score), Self::Score) => {
                 format!(
                     "{score} {}",
-                    wording::label(wardmesh_vulnerabilities::risk::level(*score as u8))
+                    wording::label(wardmesh_vulnerabilities::risk::level(*score as u8).as_str())
                 )
             }
             (Value::Number(number), _) => number.to_string(),

@@ -39,7 +39,7 @@ impl Values<'_> {
         let Path { name, kind, .. } = self.path;
         let text = match value {
             Some(Value::Text(text)) => text.to_string(),
-            Some(Value::Number(score)) if *kind == Type::Score => level(*score as u8).to_owned(),
+            Some(Value::Number(score)) if *kind == Type::Score => level(*score as u8).to_string(),
             Some(Value::Number(number)) => number.to_string(),
             Some(time) => format!("{:.10}", kind.words(time, self.context)),
             None => String::new(),

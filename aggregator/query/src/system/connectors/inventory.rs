@@ -19,7 +19,6 @@ use wardmesh_vulnerabilities::risk::level;
 
 use super::{NAMED_MAX, Sync, cause};
 use crate::access::principal::Principal;
-use crate::backend::Consistency;
 use crate::format::time;
 use crate::inventory::equipment_import::{self, Removals, Request};
 use crate::inventory::networks;
@@ -28,6 +27,7 @@ use crate::system::connectors::name_in_result;
 use crate::table::choices;
 use crate::vulnerabilities::scan_import;
 use crate::{QueryApi, aside};
+use wardmesh_model::envelope::Consistency;
 
 impl Sync {
     pub(super) async fn inventory(&mut self, client: Client) -> Result<(), String> {
@@ -84,17 +84,16 @@ impl Sync {
             (false, true) => Removals::FewOrKeep,
             (false, false) => Removals::None,
         };
-        let (_, list) =
+        let (_, equipment_import::Imported { view: list, kept }) =
             equipment_import::run(&self.api, &self.requester, request, bytes.into(), removals)
                 .await
                 .map_err(cause)?;
         let result = &mut self.result;
         (result.added, result.updated, result.unchanged, result.removed) =
             (list.added, list.updated, list.unchanged, list.removed);
-        (result.kept, result.matched, result.refused) =
-            (list.kept.len(), list.matched, list.refused);
+        (result.kept, result.matched, result.refused) = (kept.len(), list.matched, list.refused);
         name_in_result(result, "remove entry", list.removed_entries.iter());
-        name_in_result(result, "keep missing entry", list.kept.iter());
+        name_in_result(result, "keep missing entry", kept.iter());
         result.remarked = list.remarked;
         let errors = list.rows.iter().map(|row| (row.line, &row.errors));
         let doubts = list.rows.iter().map(|row| (row.line, &row.remarks));

@@ -15,6 +15,7 @@ use wardmesh_connectors::taxii;
 use wardmesh_detection::indicators::feed::Feed;
 use wardmesh_domain::documents::{FeedCursor, FeedIndicators};
 use wardmesh_domain::state::Feature;
+use wardmesh_domain::state::detection::hunts::HuntState;
 use wardmesh_domain::state::detection::hunts::{
     LIST_ENTRIES_MAX, ListRevision, NewSearch, Options, Search, indicator_of,
 };
@@ -250,7 +251,7 @@ impl Sync {
             return self.search_history(id, id, lines).await;
         };
         self.result.hunt = Some(hunt.id);
-        let was_interrupted = hunt.state(now) != "watching" || hunt.has_failed_read;
+        let was_interrupted = hunt.state(now) != HuntState::Watching || hunt.has_failed_read;
         let lines = if was_interrupted { lines } else { changed.clone() };
         let mut watch_until = hunt.options.watch_until.unwrap_or(now);
         let is_ageing = watch_until.since(now) < WATCH / 12 * 11;

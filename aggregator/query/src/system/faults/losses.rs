@@ -10,7 +10,7 @@ pub(super) fn faults(view: &View<'_>) -> Vec<Fault> {
         let message = format!("{} {}", sensor.name, view.spool_loss(sensor)?.in_words());
         let remedy =
             "raise spool.budget_bytes or free space on the sensor's disk, then resolve its finding";
-        Some(Fault::failure("spool", message, remedy).at(sensor.site.as_str()).about(&sensor.name))
+        Some(Fault::failure("spool", message, remedy).at(&sensor.site).about(&sensor.name))
     });
     let lists = view.rows::<List>().filter(|list| view.is_incomplete(list)).map(|list| {
         let message = format!(

@@ -16,7 +16,7 @@ use crate::view::View;
 
 /// What is wrong with a sensor's mirror. One that has never had a mirror fails at once; one that has lost it turns blind.
 pub(super) fn mirror_faults(view: &View<'_>, sensor: &Sensor) -> Vec<Fault> {
-    let site = sensor.site.as_str();
+    let site = &sensor.site;
     if sensor.health.get(MIRRORED) == Some(&0) && !sensor.health.contains_key("lines") {
         let message = format!("{} hears only broadcasts and its own traffic", sensor.name);
         return vec![Fault::failure("capture", message, NO_MIRROR_REMEDY).at(site)];
@@ -51,6 +51,6 @@ impl QueryApi {
         let until = self.learning_until(view, site)?.to_rfc3339_millis();
         let message = format!("detection is learning until {until:.10}, and misses most attacks");
         let remedy = "wait; 'wardmesh detection coverage' lists what is watched already";
-        Some(Fault::warning("learning", message, remedy).at(site.id.as_str()))
+        Some(Fault::warning("learning", message, remedy).at(&site.id))
     }
 }

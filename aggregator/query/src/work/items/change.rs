@@ -10,6 +10,7 @@ use wardmesh_domain::state::detection::work::{
 };
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::receipt::Receipt;
+use wardmesh_model::sets::RiskLevel;
 use wardmesh_vulnerabilities::risk::{Remedy, level};
 
 use super::{remedy_filter, within_sites};
@@ -162,8 +163,13 @@ impl QueryApi {
     }
 }
 
-fn severity_named(word: &str) -> Severity {
-    Severity::ALL.into_iter().find(|one| one.as_str() == word).unwrap_or(Severity::Low)
+const fn severity_of(level: RiskLevel) -> Severity {
+    match level {
+        RiskLevel::None | RiskLevel::Low => Severity::Low,
+        RiskLevel::Medium => Severity::Medium,
+        RiskLevel::High => Severity::High,
+        RiskLevel::Critical => Severity::Critical,
+    }
 }
 
 /// The action that a caller has named.
@@ -186,7 +192,7 @@ async fn describe(api: &QueryApi, asked: &Requester, task: &mut Task) -> Result<
                 .ok_or(missing)?;
             let highest = advised.details.scores.iter().map(|score| score.base).max();
             task.severity = match advised.exploited.is_empty() {
-                true => highest.map_or(Severity::High, |base| severity_named(severity(base))),
+                true => highest.map_or(Severity::High, |base| severity_of(severity(base))),
                 false => Severity::Critical,
             };
             task.subject.clone_from(&advised.notice.id);
@@ -234,7 +240,7 @@ async fn describe(api: &QueryApi, asked: &Requester, task: &mut Task) -> Result<
                 return Err(refusal(cause).hint("Use that item, or choose other sites."));
             }
             task.subject = remedy.key();
-            task.severity = severity_named(level(score));
+            task.severity = severity_of(level(score));
             Ok(remedy.instruction(None))
         }
         Origin::Finding => {

@@ -27,28 +27,18 @@ const PRODUCTS_MAX: usize = 1_000;
 /// Rows of an imported file.
 const ROWS_MAX: usize = 50_000;
 
-/// The state of one product for one model.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Relation {
-    Is,
-    IsNot,
-    /// An imported file says that it is, and nobody has confirmed that.
-    Imported,
-    Undecided,
+wardmesh_common::closed_set! {
+    /// The state of one product for one model.
+    pub enum Relation {
+        Is = "is",
+        IsNot = "is_not",
+        /// An imported file says that it is, and nobody has confirmed that.
+        Imported = "imported",
+        Undecided = "undecided",
+    }
 }
 
-wardmesh_common::serialize_as_str!(Relation);
-
 impl Relation {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Is => "is",
-            Self::IsNot => "is_not",
-            Self::Imported => "imported",
-            Self::Undecided => "undecided",
-        }
-    }
-
     pub(super) fn of(link: Option<&ProductLink>, product: &str) -> Self {
         let wanted = fold(product);
         let mut all = link.into_iter().flat_map(Self::all);

@@ -31,7 +31,7 @@ pub(super) async fn person_detail(
     let tokens = all.get(&known.id).into_iter().flatten().map(|token| PersonToken {
         id: token.id.clone(),
         name: token.name.clone(),
-        kind: token.kind.as_str(),
+        kind: token.kind,
         until: time(token.until),
     });
     Ok(PersonDetail {

@@ -18,7 +18,13 @@ pub(super) fn drill_exercise(
     Exercise { name, title, summary, steps, .. }: &'static Exercise,
 ) -> DrillExercise {
     let target_seconds = steps.iter().map(|step| step.target_seconds).sum();
-    DrillExercise { name, title, summary, steps: steps.len(), target_seconds }
+    DrillExercise {
+        name: name.clone(),
+        title: title.clone(),
+        summary: summary.clone(),
+        steps: steps.len(),
+        target_seconds,
+    }
 }
 
 pub(super) fn drill_summary(drill: &Drill, exercise: &'static Exercise) -> DrillSummary {
@@ -27,7 +33,7 @@ pub(super) fn drill_summary(drill: &Drill, exercise: &'static Exercise) -> Drill
     DrillSummary {
         id: drill.id,
         drill: true,
-        exercise: &exercise.name,
+        exercise: exercise.name.clone(),
         title: marked(&exercise.title),
         participant: drill.participant.clone(),
         sites: drill.start.sites.to_vec(),
@@ -47,7 +53,7 @@ pub(super) fn drill_detail(drill: &Drill, exercise: &'static Exercise, own: bool
     let decisions = drill_decisions(drill, exercise);
     let step =
         exercise.steps.get(decisions.len()).map(|step| drill_step(decisions.len() + 1, step));
-    let outcome = decisions.last().map(|one| one.chosen.outcome);
+    let outcome = decisions.last().map(|one| one.chosen.outcome.clone());
     let debrief = step.is_none().then(|| DrillDebrief {
         decisions,
         lessons: exercise.lessons.clone(),
@@ -58,26 +64,35 @@ pub(super) fn drill_detail(drill: &Drill, exercise: &'static Exercise, own: bool
 
 fn drill_step(number: usize, step: &'static Step) -> DrillStep {
     let evidence = step.evidence.iter().map(|one| DrillEvidence {
-        severity: &one.severity,
-        site: &one.site,
+        severity: one.severity.clone(),
+        site: one.site.clone(),
         title: marked(&one.title),
-        facts: &one.facts,
+        facts: one.facts.clone(),
     });
     DrillStep {
         number,
-        phase: &step.phase,
-        situation: &step.situation,
+        phase: step.phase.clone(),
+        situation: step.situation.clone(),
         evidence: evidence.collect(),
-        question: &step.question,
+        question: step.question.clone(),
         target_seconds: step.target_seconds,
-        choices: step.lettered().map(|(id, one)| DrillChoice { id, text: &one.text }).collect(),
+        choices: step
+            .lettered()
+            .map(|(id, one)| DrillChoice { id, text: one.text.clone() })
+            .collect(),
     }
 }
 
 fn drill_rated_choice(
     (id, Choice { text, rating, outcome, why }): (String, &'static Choice),
 ) -> DrillRatedChoice {
-    DrillRatedChoice { id, text, rating: *rating, outcome, explanation: why }
+    DrillRatedChoice {
+        id,
+        text: text.clone(),
+        rating: *rating,
+        outcome: outcome.clone(),
+        explanation: why.clone(),
+    }
 }
 
 fn drill_decisions(drill: &Drill, exercise: &'static Exercise) -> Vec<DrillDecision> {
@@ -89,8 +104,8 @@ fn drill_decisions(drill: &Drill, exercise: &'static Exercise) -> Vec<DrillDecis
         let elapsed = at.since(drill.started_at).as_secs();
         Some(DrillDecision {
             number,
-            phase: &step.phase,
-            question: &step.question,
+            phase: step.phase.clone(),
+            question: step.question.clone(),
             seconds: elapsed.saturating_sub(std::mem::replace(&mut before, elapsed)),
             target_seconds: step.target_seconds,
             alternatives: step

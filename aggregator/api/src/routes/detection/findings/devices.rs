@@ -2,6 +2,7 @@
 
 use wardmesh_domain::state::detection::finding_devices::Role;
 use wardmesh_model::detection::findings::FindingDevice;
+use wardmesh_model::detection::findings::HostPart;
 
 use super::read_id;
 use super::view::finding_host;
@@ -42,7 +43,10 @@ async fn list_finding_devices(api: Api, Path(id): Path<String>, request: ListReq
             |(_, id, device, member)| FindingDevice {
                 host: finding_host(state.attached_host(device)),
                 role: member.role,
-                part: ends.get(id).copied().unwrap_or(member.role.as_str()),
+                part: ends.get(id).copied().unwrap_or(match member.role {
+                    Role::Affected => HostPart::Affected,
+                    Role::Reached => HostPart::Reached,
+                }),
                 answered: member.answered,
                 detail: Some(member.detail.clone()).filter(|text| !text.is_empty()),
                 first_seen: time(member.first_seen),

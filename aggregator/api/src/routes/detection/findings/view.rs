@@ -13,6 +13,7 @@ use wardmesh_model::detection::findings::{
 };
 
 use crate::query::format::given;
+use crate::query::inventory::stake;
 use crate::query::view::Pinned;
 use crate::routes::prelude::*;
 
@@ -96,7 +97,7 @@ pub(super) fn finding_view(
         updated_at: time_of(finding.updated_at),
         acknowledged_at: time_of(state.handling(finding).map(|one| one.acknowledged_at)),
         resolved_at: time_of(state.handling(finding).and_then(|one| one.resolved_at)),
-        verdict: state.handling(finding).and_then(|one| Some(one.verdict?.as_str())),
+        verdict: state.handling(finding).and_then(|one| one.verdict),
         timeline: facts.timeline.into_iter().map(incident_step).collect(),
         at_stake: facts.account.at_stake,
         advice: facts.account.advice.into_iter().map(incident_advice).collect(),
@@ -105,11 +106,12 @@ pub(super) fn finding_view(
             && is_expectable(&finding.rule),
         offered_role,
         involvement: None,
+        alarm: None,
         packets: FindingPackets::default(),
     }
 }
 
-/// Adds the part that any of these devices has in the finding.
+/// Adds the part that any of these devices has in the finding, and its alarm.
 pub(in crate::routes) fn finding_view_for(
     state: &Pinned<'_>,
     finding: &Finding,
@@ -117,7 +119,8 @@ pub(in crate::routes) fn finding_view_for(
     linked_max: usize,
 ) -> FindingView {
     let involvement = devices.iter().filter_map(|id| state.involvement(finding, *id)).min();
-    FindingView { involvement, ..finding_view(state, finding, linked_max) }
+    let view = FindingView { involvement, ..finding_view(state, finding, linked_max) };
+    FindingView { alarm: stake::alarm(&view, devices), ..view }
 }
 
 pub(super) fn with_packets(finding: FindingView, packets: FindingPackets) -> FindingView {
@@ -135,13 +138,13 @@ fn incident_advice(Advice { host, disconnect, text }: Advice) -> IncidentAdvice 
 
 fn incident_step(step: Step) -> IncidentStep {
     IncidentStep {
-        at: step.at,
-        until: step.until,
+        at: time(step.at),
+        until: time(step.until),
         finding: step.finding,
         site: step.site,
         rule: step.rule,
-        severity: step.severity.to_owned(),
-        status: step.status.to_owned(),
+        severity: step.severity,
+        status: step.status,
         title: step.title,
         summary: step.summary,
         action: step.action,

@@ -19,7 +19,11 @@ fn guide_summary(rule: &str) -> Option<GuideSummary> {
         Some((topic, cards)) => (topic, cards.title.clone(), cards.summary.clone()),
         None => {
             let (first, rest) = rule.split_at_checked(1)?;
-            (cards::PLATFORM, first.to_uppercase() + &rest.replace('-', " "), guide.what)
+            (
+                cards::GuideTopic::Platform,
+                first.to_uppercase() + &rest.replace('-', " "),
+                guide.what,
+            )
         }
     };
     Some(GuideSummary {
@@ -72,7 +76,7 @@ async fn get_guide_cards(api: Api, Path(rule): Path<String>, asked: Asked) -> Re
         .flat_map(|(_, cards)| cards.by_audience())
         .filter(|(audience, _)| wanted.is_empty() || wanted.contains(audience))
         .map(|(audience, card)| GuideCard {
-            audience,
+            audience: audience.to_owned(),
             steps: card.steps.clone(),
             do_not: card.avoid.clone(),
         })
@@ -81,6 +85,8 @@ async fn get_guide_cards(api: Api, Path(rule): Path<String>, asked: Asked) -> Re
     let only_site = view.sites().next().filter(|_| view.sites().count() == 1);
     let site = parameters.one("site")?.or(only_site.map(|site| site.id.as_str()));
     let contacts = site.map(|site| contacts_at(&view, site)).transpose()?.unwrap_or_default();
-    Ok(fresh
-        .one(view.applied(), GuideCards { guide, cards, site: site.map(str::to_owned), contacts }))
+    Ok(fresh.one(
+        view.applied(),
+        GuideCards { guide, cards, site: site.and_then(|id| id.parse().ok()), contacts },
+    ))
 }

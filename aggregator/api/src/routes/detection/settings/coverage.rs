@@ -103,9 +103,9 @@ async fn list_detection_coverage(api: Api, request: ListRequest) -> Reply {
         rows.extend((0_u8..).zip(sight.coverage()).map(|(number, one)| {
             let view = BehaviourCoverage {
                 site: site.id.clone(),
-                behaviour: one.behaviour,
-                rule: one.rule,
-                tactic: one.tactic,
+                behaviour: one.behaviour.to_owned(),
+                rule: one.rule.to_owned(),
+                tactic: one.tactic.to_owned(),
                 state: one.state,
                 reason: one.reason,
             };

@@ -141,7 +141,7 @@ async fn update_device(
     request_body = BulkLabels,
     responses((status = 200, body = Labelled)))]
 async fn label_devices(api: Api, asked: Asked, Body(body): Body<BulkLabels>) -> Reply {
-    api.freshen(&asked, crate::backend::Consistency::Leader).await?;
+    api.freshen(&asked, Consistency::Leader).await?;
     let (why, has_category) = (reason(&body.labels.reason, false)?, body.labels.category.is_some());
     let values = labelled_values(body.labels)?;
     if has_category

@@ -44,7 +44,13 @@ async fn explain_device(api: Api, Path(id): Path<String>, asked: Asked) -> Reply
             key,
             value,
         });
-        Some(ClassifiedAttribute { field, value, confidence, evidence: evidence.collect(), pack })
+        Some(ClassifiedAttribute {
+            field: field.to_owned(),
+            value,
+            confidence,
+            evidence: evidence.collect(),
+            pack,
+        })
     });
     let page = Page { next: None, limit: LIMIT_MAX };
     Ok(fresh.list(&asked, rows.collect::<Vec<_>>(), page, fresh.meta(&state)))

@@ -1,6 +1,7 @@
 //! `GET /devices/{id}/history`: a device's evidence, manual changes and findings over time.
 
 use wardmesh_domain::state::inventory::devices::Device;
+use wardmesh_model::detection::findings::Involvement;
 use wardmesh_model::inventory::devices::history::ChangeView;
 use wardmesh_query::format::time;
 
@@ -49,7 +50,7 @@ fn observed(device: &Device) -> Vec<ChangeView> {
         what: change.what.to_owned(),
         value: change.value.into_owned(),
         source: change.source.map(str::to_owned),
-        site: change.site.map(ToString::to_string),
+        site: change.site.cloned(),
         by: None,
         reason: None,
     });
@@ -81,8 +82,8 @@ fn found(state: &Pinned<'_>, device: &Device) -> Vec<ChangeView> {
         at: time(finding.raised_at),
         what: "finding".to_owned(),
         value: match involvement {
-            "answered" => format!("Reached, and answered: {}", finding.title),
-            "reached" => format!("Reached, and did not answer: {}", finding.title),
+            Involvement::Answered => format!("Reached, and answered: {}", finding.title),
+            Involvement::Reached => format!("Reached, and did not answer: {}", finding.title),
             _ => finding.title.clone(),
         },
         source: Some(finding.id.to_string()),

@@ -57,6 +57,6 @@ async fn import_devices(api: Api, asked: Asked, Table(bytes): Table) -> Reply {
         Some(true) => Removals::All,
         _ => Removals::FewOrStop,
     };
-    let (index, view) = run(&api, &asked, request, bytes, removals).await?;
-    Ok(aside(move || applied_at(index, Json(view).into_response())).await?)
+    let (index, imported) = run(&api, &asked, request, bytes, removals).await?;
+    Ok(aside(move || applied_at(index, Json(imported.view).into_response())).await?)
 }

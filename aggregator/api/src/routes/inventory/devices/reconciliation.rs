@@ -5,6 +5,7 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_inventory::cmms::differences::{Difference, differences};
 use wardmesh_inventory::summary::display_name;
+use wardmesh_model::inventory::devices::reconciliation::Discrepancy;
 use wardmesh_model::inventory::devices::reconciliation::{DifferenceView, ReconciledView};
 
 use super::LOOKS_MAX;
@@ -20,8 +21,8 @@ operations! {
 fn reconciled_device(device: &Device) -> ReconciledView {
     let value = |field| device.value(field).map(str::to_owned);
     ReconciledView {
-        kind: "unlisted",
-        device: Some(device.id.to_string()),
+        kind: Discrepancy::Unlisted,
+        device: Some(device.id),
         asset_tag: value(Field::AssetTag),
         serial: value(Field::Serial),
         vendor: value(Field::Vendor),
@@ -36,7 +37,7 @@ fn reconciled_device(device: &Device) -> ReconciledView {
 }
 
 fn reconciled_entry(
-    kind: &'static str,
+    kind: Discrepancy,
     item: &Item<'_>,
     differences: Vec<Difference>,
 ) -> ReconciledView {
@@ -60,7 +61,7 @@ fn reconciled_entry(
 
 pub(crate) fn difference_view(Difference { field, listed, seen }: Difference) -> DifferenceView {
     DifferenceView {
-        field: if field == Field::Software { "firmware" } else { field.as_str() },
+        field: if field == Field::Software { "firmware" } else { field.as_str() }.to_owned(),
         listed,
         seen,
     }
@@ -130,7 +131,7 @@ impl Filter<'_> {
         let is_named = |name: &String| {
             view.list.iter().any(|list| list == name || list.rsplit(':').next() == Some(name))
         };
-        self.wants(view.kind)
+        self.wants(view.kind.as_str())
             && self.list.as_ref().is_none_or(is_named)
             && self.text.as_ref().is_none_or(contains)
     }
@@ -203,11 +204,11 @@ fn compared(state: &Pinned<'_>, filter: &Filter<'_>, item: &Item<'_>) -> Option<
         return None;
     }
     let Some(device) = device else {
-        return Some(reconciled_entry("unseen", item, Vec::new()));
+        return Some(reconciled_entry(Discrepancy::Unseen, item, Vec::new()));
     };
     let differences = differences(&device, item.listed);
     (!differences.is_empty()).then(|| ReconciledView {
-        device: Some(device.id.to_string()),
-        ..reconciled_entry("differing", item, differences)
+        device: Some(device.id),
+        ..reconciled_entry(Discrepancy::Differing, item, differences)
     })
 }

@@ -13,6 +13,7 @@ use wardmesh_inventory::summary::{display_name, unit_id};
 use wardmesh_model::inventory::devices::{
     AddressView, DeviceDetail, DeviceView, EvidenceView, PresenceView, ServiceView, VisitView,
 };
+use wardmesh_model::sets::IdentityBasis;
 use wardmesh_query::inventory::device_row::in_effect::in_effect_of;
 use wardmesh_query::inventory::device_row::sharing::address_sharing;
 use wardmesh_query::inventory::device_search::vlans;
@@ -54,7 +55,7 @@ fn device_view(
         life_support: device.value(Field::LifeSupport).map(|word| word == "yes"),
         asset_tag: value(Field::AssetTag),
         lifecycle: device.lifecycle().to_owned(),
-        identity: if seen { device.identity.kind() } else { "listed" },
+        identity: if seen { device.identity.kind() } else { IdentityBasis::Listed },
         sites: device.sites.iter().map(|presence| presence.site.clone()).collect(),
         macs: device.macs().map(|mac| mac.to_string()).collect(),
         ips: ips(device),
@@ -85,7 +86,7 @@ fn ips(device: &Device) -> Vec<String> {
     ips.iter().map(ToString::to_string).collect()
 }
 
-fn confidence(device: &Device) -> BTreeMap<&'static str, u16> {
+fn confidence(device: &Device) -> BTreeMap<String, u16> {
     let shown = [
         ("class", device.class()),
         ("vendor", device.vendor()),
@@ -94,7 +95,7 @@ fn confidence(device: &Device) -> BTreeMap<&'static str, u16> {
         ("firmware", device.firmware().and(device.best(Field::Software))),
         ("serial", device.best(Field::Serial)),
     ];
-    shown.into_iter().filter_map(|(name, known)| Some((name, known?.weight))).collect()
+    shown.into_iter().filter_map(|(name, known)| Some((name.to_owned(), known?.weight))).collect()
 }
 
 pub(super) fn device_detail(
@@ -144,6 +145,7 @@ pub(super) fn device_detail(
         sharing: address_sharing(state, device),
         service: service_state_of(absence),
         in_effect: in_effect_of(device, absence, risk),
+        patient_care: None,
         device: device_view(device, equipment, network, &around),
         surroundings: surroundings_view(&around),
         addresses: addresses.collect(),
@@ -172,7 +174,7 @@ fn evidence_view(device: &Device, known: &Evidence) -> EvidenceView {
     EvidenceView {
         field: known.field,
         value: known.value.to_string(),
-        source: known.source.as_str(),
+        source: known.source.as_str().to_owned(),
         weight: known.weight,
         first_seen: time(known.first_seen),
         last_seen: time(known.last_seen),

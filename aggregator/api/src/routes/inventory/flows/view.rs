@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use wardmesh_inventory::flows::Total;
 use wardmesh_inventory::summary::DeviceSummary;
+use wardmesh_model::inventory::flows::FlowDirection;
 use wardmesh_model::inventory::flows::{FlowView, HostView};
 use wardmesh_store::rollups::End;
 
@@ -40,8 +41,8 @@ impl<'a> Hosts<'a> {
     }
 }
 
-pub(crate) const fn direction(is_inbound: bool) -> &'static str {
-    if is_inbound { "inbound" } else { "outbound" }
+pub(crate) const fn direction(is_inbound: bool) -> FlowDirection {
+    if is_inbound { FlowDirection::Inbound } else { FlowDirection::Outbound }
 }
 
 pub(super) fn flow_view(

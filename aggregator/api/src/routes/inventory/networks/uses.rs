@@ -23,7 +23,7 @@ fn use_view(entry: &Entry) -> UseView {
         address: entry.address.to_string(),
         kind: entry.kind,
         standing: entry.standing,
-        evidence: entry.evidence.iter().map(|sign| sign.text()).collect(),
+        evidence: entry.evidence.iter().map(|sign| sign.text().to_owned()).collect(),
         device: entry.device.as_ref().map(|device| device.id),
         device_name: entry.device.as_ref().map(|device| device.name.clone()),
     }

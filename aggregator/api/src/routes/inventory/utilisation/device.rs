@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use wardmesh_inventory::utilisation::{BEDSIDE, Calendar, DAYS, Load, Signal, current};
+use wardmesh_model::inventory::utilisation::UseState;
 use wardmesh_model::inventory::utilisation::{DayOfUse, UseTotals, Utilisation, WeekdayUse};
 use wardmesh_query::inventory::utilisation::named_unit;
 use wardmesh_store::rollups::HourOfUse;
@@ -80,9 +81,11 @@ async fn get_utilisation(api: Api, Path(id): Path<String>, asked: Asked) -> Repl
         let (in_use, age) = current(&recent, (now.as_millis() / 60_000 % 60) as u32);
         let start = latest.clock(latest.slot_at(latest.start(recent.len() - age)));
         let (state, reason) = match in_use {
-            Some(true) => ("in-use", format!("use was seen since {start}")),
-            Some(false) if online => ("idle", format!("it has reported without use since {start}")),
-            _ => ("unknown", reason(signal, is_hidden, &recent).to_owned()),
+            Some(true) => (UseState::InUse, format!("use was seen since {start}")),
+            Some(false) if online => {
+                (UseState::Idle, format!("it has reported without use since {start}"))
+            }
+            _ => (UseState::Unknown, reason(signal, is_hidden, &recent).to_owned()),
         };
         let (week, mut totals, mut days) =
             (calendar.week(&hours), UseTotals::default(), BTreeMap::<_, UseTotals>::new());
@@ -95,8 +98,8 @@ async fn get_utilisation(api: Api, Path(id): Path<String>, asked: Asked) -> Repl
             load.add(slot);
             load
         });
-        let weekday = |(day, slots): (_, &[_])| WeekdayUse {
-            day,
+        let weekday = |(day, slots): (&str, &[_])| WeekdayUse {
+            day: day.to_owned(),
             minutes: slots
                 .iter()
                 .map(|slot: &wardmesh_inventory::utilisation::Slot| {
@@ -117,7 +120,7 @@ async fn get_utilisation(api: Api, Path(id): Path<String>, asked: Asked) -> Repl
             days: days.into_iter().map(|(date, totals)| DayOfUse { date, totals }).collect(),
             quietest: windows(&calendar, &loads, 1, 2),
             tz: calendar.zone,
-            caution: BEDSIDE,
+            caution: BEDSIDE.to_owned(),
         })
     });
     Ok(fresh.one(applied, answer.await??))

@@ -74,7 +74,7 @@ async fn answer(api: Api, request: ListRequest) -> Reply {
             }
             let [vendor, model] = [Field::Vendor, Field::Model]
                 .map(|field| device.value(field).filter(|_| by == "model").map(str::to_owned));
-            let site = site_of(&device).filter(|_| by == "site").map(ToString::to_string);
+            let site = site_of(&device).filter(|_| by == "site").cloned();
             let key = (
                 site.clone(),
                 own.to_owned(),
@@ -87,7 +87,7 @@ async fn answer(api: Api, request: ListRequest) -> Reply {
                         class: own.to_owned(),
                         vendor,
                         model,
-                        caution: BEDSIDE,
+                        caution: BEDSIDE.to_owned(),
                         ..FleetUse::default()
                     },
                     Fleet::default(),

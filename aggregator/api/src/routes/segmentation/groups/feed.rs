@@ -55,7 +55,7 @@ async fn fetch_group(api: Api, Path(name): Path<String>, asked: Asked) -> Reply 
             let risk = if risk_score == 0 && matches!(risk.checked, Checked::Not(_)) {
                 "not_assessed"
             } else {
-                level(risk_score)
+                level(risk_score).as_str()
             };
             devices.push(Listed {
                 id: device.id,

@@ -28,7 +28,7 @@ fn blocked_calls(group: &Group<'_>, history: &History<'_>) -> BlockedCalls {
         id: key.id(),
         site: history.site.id.clone(),
         verdict: key.verdict,
-        reason: group.reason,
+        reason: group.reason.map(str::to_owned),
         direction: key.direction,
         service: key.service.to_string(),
         network: key.network.to_string(),

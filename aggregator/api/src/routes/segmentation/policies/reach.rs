@@ -1,5 +1,7 @@
 //! A policy's reach table, and its summary as groups of hosts, in JSON.
 
+use wardmesh_model::segmentation::policies::reach::ReachRowKind;
+use wardmesh_model::segmentation::policies::reach::ReachState;
 use wardmesh_model::segmentation::policies::reach::{
     ReachCell, ReachColumn, ReachGroup, ReachRow, ReachTable,
 };
@@ -13,19 +15,21 @@ fn texts(items: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
 
 fn reach_cell(cell: Cell) -> ReachCell {
     match cell {
-        Cell::Open => ReachCell { state: "open", hosts: Vec::new() },
-        Cell::Closed => ReachCell { state: "closed", hosts: Vec::new() },
-        Cell::Hosts(hosts) => ReachCell { state: "hosts", hosts: texts(hosts) },
+        Cell::Open => ReachCell { state: ReachState::Open, hosts: Vec::new() },
+        Cell::Closed => ReachCell { state: ReachState::Closed, hosts: Vec::new() },
+        Cell::Hosts(hosts) => ReachCell { state: ReachState::Hosts, hosts: texts(hosts) },
     }
 }
 
 fn reach_row(reach: &Reach, row: &Row, site: &Site) -> ReachRow {
     let (kind, name) = match &row.subject {
-        Subject::Peer(peer) => ("peer", peer.to_string()),
-        Subject::Network(prefix) => ("network", site.network_name(*prefix)),
-        Subject::Multicast => ("multicast", "Multicast and broadcast".to_owned()),
-        Subject::OtherInternal => ("other-internal", "Other internal addresses".to_owned()),
-        Subject::Internet => ("internet", "The internet".to_owned()),
+        Subject::Peer(peer) => (ReachRowKind::Peer, peer.to_string()),
+        Subject::Network(prefix) => (ReachRowKind::Network, site.network_name(*prefix)),
+        Subject::Multicast => (ReachRowKind::Multicast, "Multicast and broadcast".to_owned()),
+        Subject::OtherInternal => {
+            (ReachRowKind::OtherInternal, "Other internal addresses".to_owned())
+        }
+        Subject::Internet => (ReachRowKind::Internet, "The internet".to_owned()),
     };
     let cells = reach.columns.iter().map(|column| reach.cell(row, column).map(reach_cell));
     ReachRow { kind, name, prefixes: texts(row.prefixes()), cells: cells.collect() }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use wardmesh_model::segmentation::policies::review::InternetAccess;
 use wardmesh_model::segmentation::policies::review::{
     CareNetwork, HostDecision, NeedView, PolicyCaution, PolicyQuestion, ReviewView, ReviewedDevice,
     SiteReview,
@@ -29,9 +30,9 @@ pub(super) fn review_view(
     let own = simulated.review.iter().flat_map(|review| &review.warnings);
     let cautions = simulated.forecast.risks.iter().chain(own).filter(|one| !one.is_question());
     let cautions = cautions.map(|one| PolicyCaution {
-        kind: one.name(),
+        kind: one.name().to_owned(),
         severe: one.is_severe(),
-        headline: one.headline(),
+        headline: one.headline().to_owned(),
         text: one.text(&site.id),
         hosts: one.hosts.clone(),
     });
@@ -41,9 +42,9 @@ pub(super) fn review_view(
         return ReviewView { cautions, ..ReviewView::default() };
     };
     let needs = review.needs.iter().map(|one| NeedView {
-        need: &one.need.name,
-        question: &one.need.question,
-        source: &one.need.source,
+        need: one.need.name.clone(),
+        question: one.need.question.clone(),
+        source: one.need.source.clone(),
         status: one.status,
         hosts: one.hosts.iter().map(ToString::to_string).chain(one.elsewhere.clone()).collect(),
     });
@@ -124,9 +125,9 @@ async fn review_policy(api: Api, Path(name): Path<String>, asked: Asked) -> Repl
             hosts_before,
             hosts_after,
             internet: reach.map(|one| match picture::internet(one) {
-                Access::Closed => "closed",
-                Access::SomeServices => "limited",
-                Access::MostPorts | Access::EveryPort => "open",
+                Access::Closed => InternetAccess::Closed,
+                Access::SomeServices => InternetAccess::Limited,
+                Access::MostPorts | Access::EveryPort => InternetAccess::Open,
             }),
             groups: groups.map(reach_group).collect(),
             answers: answers.into_iter().map(|(id, (answer, _))| (id, answer)).collect(),

@@ -59,8 +59,8 @@ fn level_effect(one: &Comparison) -> LevelEffect {
         hosts_before: one.hosts_before,
         hosts_after: one.hosts_after,
         blocked: one.blocked,
-        blocks: one.level.blocks(),
-        open_needs: one.open_needs.clone(),
+        blocks: one.level.blocks().to_owned(),
+        open_needs: one.open_needs.iter().map(ToString::to_string).collect(),
     }
 }
 
@@ -88,8 +88,10 @@ fn site_simulation(outcome: &Outcome<'_>, has_table: bool) -> SiteSimulation {
     let Outcome { history, simulated, levels } = outcome;
     let Simulated { simulation, forecast, .. } = simulated;
     let risks = forecast.risks.iter();
-    let risks =
-        risks.map(|risk| ForecastRisk { kind: risk.name(), text: risk.text(&history.site.id) });
+    let risks = risks.map(|risk| ForecastRisk {
+        kind: risk.name().to_owned(),
+        text: risk.text(&history.site.id),
+    });
     SiteSimulation {
         site: history.site.id.clone(),
         devices: history.subjects.len(),

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use wardmesh_domain::state::resources::segmentation::{Protocol, Revision};
+use wardmesh_model::segmentation::policies::verdict::Enforcement;
 use wardmesh_model::segmentation::policies::verdict::{ReachAnswer, ReachVerdict};
 use wardmesh_segmentation::site::Site;
 use wardmesh_segmentation::verdict::{Connection, Decision};
@@ -14,12 +15,10 @@ operations! {
     GET "/api/v1/sites/{id}/reach" => get_reach: SEE, Sites, Page, Seconds, Never, Bearer;
 }
 
-const IN_FORCE: &str = "in-force";
-
 fn new_reach_verdict(
     policy: &str,
     revision: u64,
-    state: &'static str,
+    state: Enforcement,
     decision: Decision,
 ) -> ReachVerdict {
     let Decision { passes, entry, number, .. } = decision;
@@ -43,10 +42,10 @@ fn reach_verdict(
         .zip(loaded);
     let deployed = deployed.and_then(|(deployed, number)| {
         let state = match () {
-            () if deployed.is_missing() => "missing",
-            () if deployed.is_only_a_list() => "unknown",
-            () if !connection.meets(&deployed, site) => "bypassed",
-            () => IN_FORCE,
+            () if deployed.is_missing() => Enforcement::Missing,
+            () if deployed.is_only_a_list() => Enforcement::Unknown,
+            () if !connection.meets(&deployed, site) => Enforcement::Bypassed,
+            () => Enforcement::InForce,
         };
         Some(new_reach_verdict(name, number, state, connection.under_deployed(&deployed)?))
     });
@@ -57,7 +56,11 @@ fn reach_verdict(
     let monitored = view.rule_monitoring(name, &rollout).map(|one| one.revision);
     let simulated =
         simulated.filter(|one| !one.content.target.is_expired(view.at())).and_then(|one| {
-            let state = if monitored == Some(one.number) { "monitoring" } else { "simulated" };
+            let state = if monitored == Some(one.number) {
+                Enforcement::Monitoring
+            } else {
+                Enforcement::Simulated
+            };
             let decision = connection.under(&one.content.definition, &simulation.resolution)?;
             Some(new_reach_verdict(name, one.number, state, decision))
         });
@@ -122,7 +125,10 @@ async fn get_reach(api: Api, Path(id): Path<String>, asked: Asked) -> Reply {
     let policies = view.latest_policies();
     let verdicts = policies.iter().flat_map(|one| reach_verdict(&view, one, &site, connection));
     let verdicts: Vec<_> = verdicts.collect();
-    let deciding = verdicts.iter().filter(|one| one.state == IN_FORCE).min_by_key(|one| one.passes);
+    let deciding = verdicts
+        .iter()
+        .filter(|one| one.state == Enforcement::InForce)
+        .min_by_key(|one| one.passes);
     let answer = match deciding {
         Some(one) if one.passes => {
             format!("Yes: it is allowed by {}.", describe_reach_verdict(one,))

@@ -7,6 +7,7 @@ use wardmesh_domain::mud::Allowed;
 use wardmesh_domain::state::resources::segmentation::{
     Approval, Definition, Draft, Family, Peer, Revision, Rollout, Verdict,
 };
+use wardmesh_model::segmentation::policies::RolloutStatus;
 use wardmesh_model::segmentation::policies::{
     AllowedView, AnsweredNeed, CoveredNetworks, PolicyView, RolloutView,
 };
@@ -73,13 +74,13 @@ fn rollout_view(state: &View<'_>, rollout: &Rollout, policy: &Revision) -> Rollo
     let monitored_revision = state.rule_monitoring(name, rollout).map(|one| one.revision);
     let is_blocking = deployment.is_some() && !rules_missing;
     let status = match (deployment, rollout.approval_of(revision)) {
-        (_, Some(approval)) if !approval.is_complete() => "needs-second-approval",
-        _ if monitored_revision == Some(revision) && !is_blocking => "monitoring",
-        (Some(deployed), _) if deployed.drifted || rules_missing => "drifted",
-        (Some(deployed), _) if deployed.revision == revision => "deployed",
-        (_, Some(_)) => "approved",
-        _ if rollout.simulation.revision == revision => "simulated",
-        _ => "outdated",
+        (_, Some(approval)) if !approval.is_complete() => RolloutStatus::NeedsSecondApproval,
+        _ if monitored_revision == Some(revision) && !is_blocking => RolloutStatus::Monitoring,
+        (Some(deployed), _) if deployed.drifted || rules_missing => RolloutStatus::Drifted,
+        (Some(deployed), _) if deployed.revision == revision => RolloutStatus::Deployed,
+        (_, Some(_)) => RolloutStatus::Approved,
+        _ if rollout.simulation.revision == revision => RolloutStatus::Simulated,
+        _ => RolloutStatus::Outdated,
     };
     RolloutView {
         site: rollout.site.clone(),
@@ -93,7 +94,7 @@ fn rollout_view(state: &View<'_>, rollout: &Rollout, policy: &Revision) -> Rollo
         approved_revision: approval.map(|one| one.simulation.revision),
         approvers: approval.iter().flat_map(|one| one.approvers.keys().cloned()).collect(),
         approvals: approvers_of(state, name, rollout),
-        missing_approver: approval.and_then(Approval::missing_approver),
+        missing_approver: approval.and_then(Approval::missing_approver).map(str::to_owned),
         approved_alone: approval.is_some_and(Approval::is_by_one_person),
         may_approve_alone: rollout.simulation.life_support && !state.has_two_approvers(rollout),
         approved_blocked: approval.map(|one| one.simulation.blocked),

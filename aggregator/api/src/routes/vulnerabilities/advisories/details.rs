@@ -49,7 +49,7 @@ pub(super) fn vulnerabilities(advised: &Advised) -> Vec<AdvisoryVulnerability> {
         cve: cve.cloned(),
         description: advised.description(at).map(str::to_owned),
         cvss: score.map(|score| cvss(score.base)),
-        attack_vector: Vector::read(score.map_or("", |score| &score.vector)).in_words(),
+        attack_vector: Vector::read(score.map_or("", |score| &score.vector)).in_words().to_owned(),
         known_exploited: is_exploited(cve),
         likelihood: cve.and_then(|cve| advised.likelihood_of(cve)),
     });

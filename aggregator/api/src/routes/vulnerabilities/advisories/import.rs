@@ -4,6 +4,7 @@ use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::size_of_record;
 use wardmesh_domain::state::vulnerabilities::advisories::Notice;
 use wardmesh_domain::state::vulnerabilities::publications::PUBLICATION_BYTES_MAX;
+use wardmesh_model::vulnerabilities::advisories::DocumentKind;
 use wardmesh_model::vulnerabilities::advisories::Imported;
 use wardmesh_vulnerabilities::advisories::records::archive::{is_bulk, spool_in_memory};
 use wardmesh_vulnerabilities::advisories::{self, Csaf, CsafError};
@@ -19,7 +20,7 @@ operations! {
 
 fn imported_of(notice: &Notice) -> Imported {
     Imported {
-        kind: "advisory",
+        kind: DocumentKind::Advisory,
         id: notice.id.clone(),
         cves: notice.cves.len(),
         products: notice.products.len(),

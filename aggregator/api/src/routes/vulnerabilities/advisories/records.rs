@@ -5,6 +5,7 @@ use wardmesh_domain::documents::FeedProduct;
 use wardmesh_domain::state::size_of_record;
 use wardmesh_domain::state::vulnerabilities::imports::{KEY_BYTES_MAX, Part, PartImport};
 use wardmesh_files::json;
+use wardmesh_model::vulnerabilities::advisories::DocumentKind;
 use wardmesh_model::vulnerabilities::advisories::Imported;
 use wardmesh_vulnerabilities::advisories::records::CveRecord;
 use wardmesh_vulnerabilities::advisories::records::archive::{
@@ -211,7 +212,7 @@ pub(super) async fn import(api: &Api, asked: &Asked, bytes: Bytes, filter: &str)
     }
     let records = || groups.iter().flatten();
     let mut imported = Imported {
-        kind: "records",
+        kind: DocumentKind::Records,
         id: records().next().map(|one| one.id.clone()).unwrap_or_default(),
         cves: records().count(),
         products: records().flat_map(CveRecord::products).count(),

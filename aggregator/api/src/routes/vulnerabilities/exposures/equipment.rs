@@ -29,12 +29,11 @@ pub(in crate::routes) fn equipment_view(equipment: Equipment<'_>) -> EquipmentVi
     let [asset_tag, serial, location] =
         texts.map(|text| text.filter(|text| !text.is_empty()).map(str::to_owned));
     let (ip, mac) = (ip.map(|ip| ip.to_string()), mac.map(|mac| mac.to_string()));
-    let sites = equipment.sites().iter().map(ToString::to_string).collect();
     EquipmentView {
         device,
         seen: list.is_none(),
         name,
-        sites,
+        sites: equipment.sites(),
         ip,
         mac,
         asset_tag,

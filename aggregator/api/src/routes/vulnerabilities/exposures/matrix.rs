@@ -18,7 +18,7 @@ operations! {
 pub(in crate::routes) fn counts(tally: &Tally) -> SiteCounts {
     let named = |counts: &Counts| {
         let all = Standing::ALL.iter().zip(counts).filter(|(_, count)| **count > 0);
-        all.map(|(standing, count)| (standing.as_str(), *count)).collect()
+        all.map(|(standing, count)| (standing.as_str().to_owned(), *count)).collect()
     };
     let sites = tally.sites.iter().map(|(site, counts)| (site.to_string(), named(counts)));
     sites

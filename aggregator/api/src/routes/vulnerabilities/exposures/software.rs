@@ -16,7 +16,10 @@ operations! {
 pub(super) fn claim_view(software: &Software) -> Vec<ClaimView> {
     let claims = software.conflict.iter();
     claims
-        .map(|(version, source)| ClaimView { version: version.clone(), source: source.as_str() })
+        .map(|(version, source)| ClaimView {
+            version: version.clone(),
+            source: source.as_str().to_owned(),
+        })
         .collect()
 }
 
@@ -31,11 +34,11 @@ fn software_view(
         name: software.installed.name.clone(),
         vendor: software.vendors.first().cloned(),
         version: software.installed.versions.first().cloned(),
-        source: software.installed.source.as_str(),
+        source: software.installed.source.as_str().to_owned(),
         as_of: listed_on.filter(|_| is_listed).map(iso_date),
         conflict: claim_view(software),
         not_checked: gap,
-        coverage: gap.map_or("checked", Gap::in_words),
+        coverage: gap.map_or("checked", Gap::in_words).to_owned(),
     }
 }
 

@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use wardmesh_domain::documents::Deadlines;
 use wardmesh_domain::state::vulnerabilities::device_dispositions::Treatment;
 use wardmesh_domain::state::vulnerabilities::dispositions::Target;
+use wardmesh_model::vulnerabilities::exposures::TreatmentScope;
 use wardmesh_model::vulnerabilities::exposures::{
     ExposureView, GroupView, InstalledView, PriorityView, TermView, TreatmentView,
 };
@@ -26,8 +27,8 @@ pub(super) fn exposed_software(exposure: &ExposureView) -> &str {
 pub(super) fn add_wider_decision(exposure: &ExposureView, is_for_software: bool) -> Option<String> {
     let TreatmentView { scope, software, state, by, at, .. } = exposure.treatment.as_ref()?;
     let breadth = match (*scope, software) {
-        ("model", _) => "the whole model".to_owned(),
-        ("virtual_patch", _) => "a virtual patch".to_owned(),
+        (TreatmentScope::Model, _) => "the whole model".to_owned(),
+        (TreatmentScope::VirtualPatch, _) => "a virtual patch".to_owned(),
         (_, Some(name)) if !is_for_software => format!("all vulnerabilities of {name}"),
         _ => return None,
     };
@@ -122,7 +123,7 @@ pub(super) fn exposure_view(
         installed: InstalledView {
             name: installed.name,
             version: version.or_else(|| installed.versions.into_iter().next()),
-            source: installed.source.as_str(),
+            source: installed.source.as_str().to_owned(),
             conflict: claim_view(&exposure.part.software),
         },
         affected: advised_at(advisory, product)?,
@@ -144,12 +145,12 @@ fn priority_view(priority: Priority) -> PriorityView {
 pub(super) fn treatment_view(treatment: &Treatment, target: Option<&Target>) -> TreatmentView {
     TreatmentView {
         scope: match target {
-            None | Some(Target::Entry(_)) => "device",
-            Some(Target::Model(_)) => "model",
-            Some(Target::Patch(_)) => "virtual_patch",
+            None | Some(Target::Entry(_)) => TreatmentScope::Device,
+            Some(Target::Model(_)) => TreatmentScope::Model,
+            Some(Target::Patch(_)) => TreatmentScope::VirtualPatch,
         },
         software: treatment.treat.advisory.strip_prefix(SOFTWARE_PREFIX).map(str::to_owned),
-        state: treatment.treat.remedy.map(|remedy| remedy.as_str()),
+        state: treatment.treat.remedy,
         reason: treatment.reason.clone(),
         by: treatment.by.clone(),
         at: time(treatment.at),

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use wardmesh_domain::state::inventory::evidence::Field;
+use wardmesh_model::inventory::flows::FlowDirection;
 use wardmesh_model::vulnerabilities::models::{ModelConnection, ModelTraffic, PolicyOutcome};
 use wardmesh_query::inventory::device_search::Attribute;
 use wardmesh_segmentation::firmware::{Comparison, outcome};
@@ -98,7 +99,11 @@ async fn compare_model_traffic(api: Api, asked: Asked) -> Reply {
         let introduced_by = comparison.introduced_by(used).map(str::to_owned);
         let policies = rules.iter().filter(|_| introduced_by.is_some());
         ModelConnection {
-            direction: if need.is_outbound { "outbound" } else { "inbound" },
+            direction: if need.is_outbound {
+                FlowDirection::Outbound
+            } else {
+                FlowDirection::Inbound
+            },
             service: format!(
                 "{} {}/{}",
                 used.protocol.as_deref().unwrap_or_default(),

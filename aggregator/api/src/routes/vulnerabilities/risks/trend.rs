@@ -16,7 +16,7 @@ operations! {
 }
 
 fn risk_day((at, tally): &(Timestamp, RiskTally), today: u64) -> RiskDay {
-    let names = LEVELS.iter().map(|(name, _)| (*name).to_owned());
+    let names = LEVELS.iter().map(|(name, _)| name.to_string());
     RiskDay {
         date: format!("{:.10}", time(*at)),
         measured_at: (day(*at) < today).then(|| time(*at)),

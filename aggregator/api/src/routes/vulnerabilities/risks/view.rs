@@ -1,5 +1,6 @@
 //! Risk scores, ranked devices and actions as the API shows them.
 
+use std::borrow::Cow;
 use wardmesh_domain::documents::Deadlines;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
@@ -33,13 +34,16 @@ pub(super) fn ranked_device<'a>(
         ip: ip.map(|ip| ip.to_string()),
         mac: mac.map(|mac| mac.to_string()),
         class,
-        vendor: device.value(Field::Vendor),
-        model: device.value(Field::Model),
-        firmware: device.firmware(),
-        serial: device.value(Field::Serial),
-        asset_tag: device.value(Field::AssetTag),
-        location: device.value(Field::Location).or_else(|| device.value(Field::CareArea)),
-        sites: device.sites.iter().map(|presence| presence.site.as_str()).collect(),
+        vendor: device.value(Field::Vendor).map(Cow::from),
+        model: device.value(Field::Model).map(Cow::from),
+        firmware: device.firmware().map(Cow::from),
+        serial: device.value(Field::Serial).map(Cow::from),
+        asset_tag: device.value(Field::AssetTag).map(Cow::from),
+        location: device
+            .value(Field::Location)
+            .or_else(|| device.value(Field::CareArea))
+            .map(Cow::from),
+        sites: device.sites.iter().map(|presence| presence.site.as_str().into()).collect(),
         risk: risk_view(risk),
         in_effect: in_effect_of(device, absence, risk),
         actions: remedies().map(|remedy| remedy.instruction(None)).collect(),
@@ -49,9 +53,15 @@ pub(super) fn ranked_device<'a>(
     }
 }
 
-pub(super) fn add_work(action: &mut RankedAction, view: &View<'_>, sites: &[SiteId]) {
-    let items = view.work_of_action(&action.remedy, &action.advisories, sites);
-    action.work = items.map(|item| action_work(view, &item)).collect();
+pub(super) fn with_work(
+    action: RankedAction,
+    remedy: &Remedy,
+    view: &View<'_>,
+    sites: &[SiteId],
+) -> RankedAction {
+    let items = view.work_of_action(remedy, &action.advisories, sites);
+    let work = items.map(|item| action_work(view, &item)).collect();
+    RankedAction { work, ..action }
 }
 
 pub(super) fn ranked_action(
@@ -80,7 +90,6 @@ pub(super) fn ranked_action(
         stays_open: stays_open.map(|advised| advised.notice.id.clone()).collect(),
         detail: action.detail.map(str::to_owned),
         work: Vec::new(),
-        remedy: remedy.clone(),
         examples: action.examples.iter().map(|(_, name)| (*name).to_owned()).collect(),
     }
 }

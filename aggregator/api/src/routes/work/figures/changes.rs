@@ -6,6 +6,7 @@ use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::risk_history::day;
 use wardmesh_inventory::summary::DeviceSummary;
 use wardmesh_model::envelope::Meta;
+use wardmesh_model::work::figures::Movement;
 use wardmesh_model::work::figures::{ChangedDevice, FigureChange};
 
 use crate::query::inventory::device_row::risk::risk_view;
@@ -95,8 +96,8 @@ async fn list_figure_changes(api: Api, request: ListRequest) -> Reply {
     let rows = taken.items.iter().map(|(direction, id)| FigureChange {
         id: *id,
         change: match direction {
-            Move::Added => "added",
-            Move::Removed => "removed",
+            Move::Added => Movement::Added,
+            Move::Removed => Movement::Removed,
         },
         device: states.remove(id),
     });

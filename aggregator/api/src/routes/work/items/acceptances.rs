@@ -1,6 +1,8 @@
 //! `/acceptances`: the register of accepted and mitigated risks.
 
 use wardmesh_domain::state::vulnerabilities::device_dispositions::Remedy;
+use wardmesh_model::sets::Disposition;
+use wardmesh_model::work::items::AcceptanceScope;
 use wardmesh_model::work::items::AcceptanceView;
 
 use crate::routes::prelude::*;
@@ -40,12 +42,12 @@ async fn list_acceptances(api: Api, request: ListRequest) -> Reply {
                 id: one.id(),
                 advisory: treat.advisory.clone(),
                 state: if treat.remedy == Some(Remedy::Accepted) {
-                    "accepted"
+                    Disposition::Accepted
                 } else {
-                    "mitigated"
+                    Disposition::Mitigated
                 },
                 scope: one.scope,
-                device: (one.scope == "device").then_some(treat.device),
+                device: (one.scope == AcceptanceScope::Device).then_some(treat.device),
                 name: one.name.clone(),
                 sites: one.sites.to_vec(),
                 reason: one.treatment.reason.clone(),

@@ -74,7 +74,7 @@ async fn list_work_units(api: Api, Path(id): Path<String>, request: ListRequest)
                 },
                 seen: unit.is_seen,
                 name: unit.name.clone(),
-                site: unit.site.as_ref().map(ToString::to_string),
+                site: unit.site.clone(),
                 state: unit.progress,
                 reason: given(&unit.reason),
                 by: given(&unit.by),

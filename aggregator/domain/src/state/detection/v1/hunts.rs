@@ -213,7 +213,7 @@ impl State {
         for of_one in hits.chunk_by(|one, other| one.indicator == other.indicator) {
             let Some(first) = of_one.first() else { continue };
             let subject = Subject::Sighted(Sighted {
-                kind: first.indicator.kind(),
+                kind: first.indicator.kind().as_str(),
                 value: &first.indicator.to_string(),
                 sites: of_one.iter().map(|hit| hit.site.clone()).collect(),
                 devices: of_one.iter().flat_map(|hit| hit.devices.iter().copied()).collect(),

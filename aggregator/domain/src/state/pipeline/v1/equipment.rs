@@ -124,7 +124,7 @@ mod tests {
         assert_eq!(&*pump.class().unwrap().value, "infusion-pump");
         assert!(pump.vendor().unwrap().value.starts_with("B.Braun"));
         assert_eq!((pump.events, pump.sites.len(), pump.mac()), (2, 2, None));
-        assert_eq!(pump.identity.kind(), "equipment");
+        assert_eq!(pump.identity.kind().as_str(), "equipment");
         let moved: Vec<_> = fleet.findings().iter().map(|one| one.title.as_str()).collect();
         let title = "P52814^^0012210000000000^EUI-64 moved between: east, west";
         assert_eq!(moved, [title]);

@@ -29,7 +29,7 @@ pub(in crate::state) use groups::{CHANGE_GROUP, UPDATE_GROUP};
 pub use groups::{
     DeviceGroup, GROUPS_MAX, GroupChange, GroupSettings, GroupUpdate, MEMBERS_MAX, Member,
 };
-pub use revisions::{Draft, Revision, Target};
+pub use revisions::{Draft, PolicyKind, Revision, Target};
 pub use rollout::{Approval, Approve, Confirm, Deployment, Resolution, Rollout, Simulation};
 pub use rollout::{Drift, MULTICAST_GROUPS};
 pub use terms::{Direction, Family, Peer, Ports, Prefix, Protocol, Verdict};

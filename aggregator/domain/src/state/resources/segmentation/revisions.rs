@@ -35,16 +35,20 @@ pub struct Target {
 
 record!(Target { advisory, finding, expires, devices, not_covered });
 
+wardmesh_common::closed_set! {
+    pub enum PolicyKind { Policy = "policy", Patch = "patch", Block = "block" }
+}
+
 impl Target {
     pub const fn is_policy(&self) -> bool {
         self.advisory.is_none() && self.finding.is_none()
     }
 
-    pub const fn kind(&self) -> &'static str {
+    pub const fn kind(&self) -> PolicyKind {
         match (&self.advisory, self.finding) {
-            (Some(_), _) => "patch",
-            (None, Some(_)) => "block",
-            (None, None) => "policy",
+            (Some(_), _) => PolicyKind::Patch,
+            (None, Some(_)) => PolicyKind::Block,
+            (None, None) => PolicyKind::Policy,
         }
     }
 
