@@ -173,7 +173,7 @@ const CRATES: &[(&str, Layers)] = &[
 const PACKAGES: &[(&str, &str)] = &[
     ("common/", ""),
     ("sensor/", "common"),
-    ("aggregator/console/", "common"),
+    ("aggregator/console/", "common model"),
     ("aggregator/files/", "common"),
     ("aggregator/domain/", "common"),
     ("aggregator/raft/", "common domain"),
@@ -216,7 +216,7 @@ const BY_SUBJECT: &[(&str, &str)] = &[
         "aggregator/query/src/",
         "backend budget consistency derived error format fuzzing lib lists long_reads parameters propose requester table testkit upkeep view",
     ),
-    ("aggregator/model/src/", "choices envelope lib lists members tables"),
+    ("aggregator/model/src/", "choices envelope lib lists members sets tables"),
     ("aggregator/api/src/routes/", "lists mod prelude"),
     ("aggregator/console/src/pages/", "help lists mod parts period search workflow_tests"),
     ("cli/src/commands/", "lists manual mod prelude"),

@@ -7,7 +7,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use axum::body::{Body, Bytes, to_bytes};
 use axum::http::{Request, Response, header};
 use futures::future::BoxFuture;
+use futures::{FutureExt, TryFutureExt};
+use serde::de::DeserializeOwned;
 use serde_json::Value;
+use wardmesh_model::envelope::List;
+use wardmesh_model::work::changes::ChangeView;
 
 use crate::failure::Failure;
 use crate::link::Link;
@@ -18,6 +22,20 @@ const APPLIED_INDEX: &str = "wardmesh-applied-index";
 pub trait Api: Send + Sync {
     /// Answers a request for a path such as `/api/v1/devices`.
     fn call(&self, request: Request<Body>) -> BoxFuture<'_, Response<Body>>;
+}
+
+/// An answer of the API, before it has a type. Requests return this, so that each is compiled once.
+pub(crate) struct Answer(pub(crate) Value);
+
+impl Answer {
+    pub(crate) fn read<T: DeserializeOwned>(self) -> Result<T, Failure> {
+        serde_json::from_value(self.0).map_err(unreadable)
+    }
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "the signature that `map_err` takes")]
+fn unreadable(error: serde_json::Error) -> Failure {
+    Failure::internal(format!("The node's answer is not what this program expects: {error}."))
 }
 
 /// A signed-in user. [`pages`](crate::pages()) expects a new one as an extension of each request.
@@ -65,12 +83,22 @@ impl Visitor {
         }
         match response.status() {
             status if status.is_success() => Ok(response),
-            status => Err(Failure::of_problem(status, &json(response).await.unwrap_or_default())),
+            status => {
+                let problem = json(response).await.and_then(|body| Answer(body).read());
+                Err(Failure::of_problem(status, problem.unwrap_or_default()))
+            }
         }
     }
 
     /// Reads a resource. If the leader cannot confirm the read, it uses the node's own state.
-    pub(crate) async fn get(&self, link: Link) -> Result<Value, Failure> {
+    pub(crate) fn get<T: DeserializeOwned>(
+        &self,
+        link: Link,
+    ) -> impl Future<Output = Result<T, Failure>> {
+        typed(Box::pin(self.get_json(link)))
+    }
+
+    async fn get_json(&self, link: Link) -> Result<Value, Failure> {
         if !self.is_caught_up && !self.may_be_stale() {
             match self.read(&link).await {
                 Err(failure) if failure.suggests_local_read() => self.is_stale.store(true, Relaxed),
@@ -101,27 +129,51 @@ impl Visitor {
     }
 
     /// The change that this request made, if it can be undone.
-    pub(crate) async fn undoable(&self) -> Value {
+    pub(crate) async fn undoable(&self) -> Option<ChangeView> {
         match self.changed.load(Relaxed) {
-            0 => Value::Null,
-            index => self.get(Link::api("/changes").join(index)).await.unwrap_or_default(),
+            0 => None,
+            index => self.get(Link::api("/changes").join(index)).await.ok(),
         }
     }
 
-    /// Like [`Self::get`], but null for a resource that does not exist or that the visitor may not read.
-    pub(crate) async fn optional(&self, link: Link) -> Result<Value, Failure> {
-        match self.get(link).await {
+    /// Like [`Self::get`], but `None` for a resource that does not exist or that the visitor may not read.
+    pub(crate) fn optional<T: DeserializeOwned>(
+        &self,
+        link: Link,
+    ) -> impl Future<Output = Result<Option<T>, Failure>> {
+        typed(Box::pin(self.json_or_null(link)))
+    }
+
+    async fn json_or_null(&self, link: Link) -> Result<Value, Failure> {
+        match self.get_json(link).await {
             Err(failure) if matches!(failure.status.as_u16(), 403 | 404) => Ok(Value::Null),
             answer => answer,
         }
     }
 
+    /// The items of a list's first page. There are none if [`Self::optional`] finds no list.
+    pub(crate) fn items<T: DeserializeOwned>(
+        &self,
+        link: Link,
+    ) -> impl Future<Output = Result<Vec<T>, Failure>> {
+        self.optional(link).map_ok(|list| list.map_or_default(|list: List<T>| list.data))
+    }
+
     /// Reads a list until it has `count` items or ends, because the API may return short pages.
-    pub(crate) async fn take(&self, link: Link, count: usize) -> Result<Value, Failure> {
+    pub(crate) fn take<T: DeserializeOwned>(
+        &self,
+        link: Link,
+        count: usize,
+    ) -> impl Future<Output = Result<List<T>, Failure>> {
+        typed(Box::pin(self.take_json(link, count)))
+    }
+
+    /// [`Self::take`] for a list whose kind is not known here, or that has more members.
+    pub(crate) async fn take_json(&self, link: Link, count: usize) -> Result<Value, Failure> {
         let (mut link, mut items) = (link, Vec::new());
         loop {
             let limit = (count - items.len()).min(1000);
-            let mut list = self.get(link.clone().with("limit", limit)).await?;
+            let mut list = self.get_json(link.clone().with("limit", limit)).await?;
             let Some(Value::Array(data)) = list.get_mut("data") else { return Ok(list) };
             items.append(data);
             match list["page"]["next"].as_str() {
@@ -135,8 +187,11 @@ impl Visitor {
     }
 
     /// Reads every page of a list that does not grow with the number of devices.
-    pub(crate) async fn all(&self, link: Link) -> Result<Value, Failure> {
-        self.take(link, usize::MAX).await
+    pub(crate) fn all<T: DeserializeOwned>(
+        &self,
+        link: Link,
+    ) -> impl Future<Output = Result<List<T>, Failure>> {
+        self.take(link, usize::MAX)
     }
 
     /// Sends JSON. A null body is not sent.
@@ -145,7 +200,7 @@ impl Visitor {
         method: &str,
         link: Link,
         body: &Value,
-    ) -> Result<Value, Failure> {
+    ) -> Result<Answer, Failure> {
         if body.is_null() {
             return self.send_bytes(method, link, &[], Bytes::new()).await;
         }
@@ -153,16 +208,22 @@ impl Visitor {
         self.send_bytes(method, link, &headers, body.to_string().into()).await
     }
 
-    /// Sends a body with headers of its own, such as `If-Match`, and parses the answer.
+    /// Sends a body with headers of its own, such as `If-Match`.
     pub(crate) async fn send_bytes(
         &self,
         method: &str,
         link: Link,
         headers: &[(&str, &str)],
         body: Bytes,
-    ) -> Result<Value, Failure> {
-        json(self.call(method, &link, headers, body).await?).await
+    ) -> Result<Answer, Failure> {
+        json(self.call(method, &link, headers, body).await?).await.map(Answer)
     }
+}
+
+fn typed<T: DeserializeOwned>(
+    request: BoxFuture<'_, Result<Value, Failure>>,
+) -> impl Future<Output = Result<T, Failure>> {
+    request.map(|answer| Answer(answer?).read())
 }
 
 async fn json(response: Response<Body>) -> Result<Value, Failure> {

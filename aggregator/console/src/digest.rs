@@ -31,7 +31,7 @@ pub async fn digest(visitor: Visitor, list: &str, query: &str) -> Result<Digest,
         .ok_or("The query is not valid.")?;
     let rendered = async {
         let page = Page::at(visitor, &url).await?;
-        let day = format!("{:.10}", page.sites["meta"]["as_of"].text());
+        let day = format!("{:.10}", page.sites.meta.as_of);
         if list == "report" {
             let evidence = report::gather(
                 &page,
@@ -56,8 +56,8 @@ pub async fn digest(visitor: Visitor, list: &str, query: &str) -> Result<Digest,
         while let Some(batch) = batches.try_next().await?.filter(|_| content.len() < BYTES_MAX) {
             content.extend(batch);
         }
-        let partial = &page.sites["meta"]["partial_sites"];
-        let coverage = if partial.items().is_empty() {
+        let partial = &page.sites.meta.partial_sites;
+        let coverage = if partial.is_empty() {
             String::new()
         } else {
             format!("Data is missing from {}.", page.site_titles(partial))

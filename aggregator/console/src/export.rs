@@ -5,10 +5,12 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use futures::stream::BoxStream;
 use futures::{StreamExt, stream};
+use serde::de::DeserializeOwned;
 use wardmesh_common::text::no_formula;
 
 use crate::api::Visitor;
 use crate::prelude::*;
+use crate::text::plain;
 
 pub(crate) const BATCH_ROWS: usize = 1000;
 
@@ -24,35 +26,33 @@ pub(crate) fn attachment(name: &str, media_type: &str, body: impl Into<Body>) ->
 pub(crate) async fn download(page: Page) -> Reply {
     let source = Link::parse_under(page.query("list"), &Link::api(""));
     let source = source.ok_or_else(|| Failure::invalid("The link names no list to export."))?;
-    let first = page.take(source.clone(), BATCH_ROWS).await?;
+    let first: List<Value> = page.take(source.clone(), BATCH_ROWS).await?;
     let (format, media_type) = match page.query("format") {
-        "csv" => (Format::Csv(columns(first.items())), "text/csv; charset=utf-8"),
+        "csv" => (Format::Csv(columns(&first.data)), "text/csv; charset=utf-8"),
         "ndjson" => (Format::Ndjson, "application/x-ndjson"),
         _ => return Err(Failure::invalid("The export format must be csv or ndjson.")),
     };
     let name = format!("{}.{}", source.path().trim_start_matches("/api/v1/"), page.query("format"));
     let head = stream::iter([format.header()]);
-    let rows =
-        batches(Visitor::clone(&page), source, first).map(move |list| format.rows(list?.items()));
+    let rows = batches(Visitor::clone(&page), source, first.data, first.page.next)
+        .map(move |items| format.rows(&items?));
     Ok(attachment(&name, media_type, Body::from_stream(head.chain(rows))))
 }
 
-/// The first batch of a list, and then the others.
-pub(crate) fn batches(
+/// The first batch of a list, and then the others from the cursor `next`.
+pub(crate) fn batches<T: DeserializeOwned + Send + 'static>(
     visitor: Visitor,
     source: Link,
-    first: Value,
-) -> BoxStream<'static, Result<Value, Failure>> {
-    let rest = stream::try_unfold(first["page"]["next"].plain(), move |cursor| {
+    first: Vec<T>,
+    next: Option<String>,
+) -> BoxStream<'static, Result<Vec<T>, Failure>> {
+    let rest = stream::try_unfold(next, move |cursor| {
         let visitor = visitor.clone();
         let source = source.clone();
         async move {
-            if cursor.is_empty() {
-                return Ok(None);
-            }
+            let Some(cursor) = cursor else { return Ok(None) };
             let list = visitor.take(source.with("cursor", cursor), BATCH_ROWS).await?;
-            let next = list["page"]["next"].plain();
-            Ok(Some((list, next)))
+            Ok(Some((list.data, list.page.next)))
         }
     });
     stream::iter([Ok(first)]).chain(rest).boxed()
@@ -78,9 +78,9 @@ impl Format {
         };
         csv_lines(items.iter().map(|item| {
             let mut cells = flattened(item);
-            let known = columns.iter().map(|name| cells.remove(name).unwrap_or_default().plain());
+            let known = columns.iter().map(|name| plain(&cells.remove(name).unwrap_or_default()));
             let mut row: Vec<_> = known.collect();
-            row.push(Value::Object(cells).plain());
+            row.push(plain(&Value::Object(cells)));
             row
         }))
     }
@@ -94,10 +94,10 @@ fn columns(items: &[Value]) -> Vec<String> {
 /// Gives each member of a nested object its own column, such as `risk.score`.
 fn flattened(item: &Value) -> serde_json::Map<String, Value> {
     let mut cells = serde_json::Map::new();
-    for (name, value) in item.members() {
-        if value.is_object() {
+    for (name, value) in item.as_object().into_iter().flatten() {
+        if let Some(members) = value.as_object() {
             cells.extend(
-                value.members().map(|(inner, value)| (format!("{name}.{inner}"), value.clone())),
+                members.iter().map(|(inner, value)| (format!("{name}.{inner}"), value.clone())),
             );
         } else {
             cells.insert(name.clone(), value.clone());

@@ -6,10 +6,11 @@ use axum::Extension;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use maud::{ToHtml, html};
-use serde_json::Value;
+use serde::Deserialize;
 use wardmesh_common::wording::LOCAL_READ_HINT;
+use wardmesh_model::envelope::Fault;
 
-use crate::json::Json;
+use crate::text::Text;
 use crate::ui;
 
 /// What a handler returns. `recovery` turns the error into a page.
@@ -23,6 +24,17 @@ pub(crate) struct Failure {
     pub(crate) code: String,
     pub(crate) detail: String,
     hints: Vec<String>,
+}
+
+/// The members of an RFC 9457 problem that a page shows. A refusal may have no body at all.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Problem {
+    code: String,
+    detail: String,
+    errors: Vec<Fault>,
+    hint: Option<String>,
+    request_id: Option<String>,
 }
 
 impl Failure {
@@ -42,21 +54,21 @@ impl Failure {
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, error.to_string())
     }
 
-    /// Reads an RFC 9457 problem.
-    pub(crate) fn of_problem(status: StatusCode, problem: &Value) -> Self {
-        let detail = problem["detail"].or(status.canonical_reason().unwrap_or_default());
-        let faults = problem["errors"].items().iter().map(|fault| fault["detail"].text());
-        let hints = faults.chain([problem["hint"].text()]).filter(|hint| !detail.contains(hint));
+    pub(crate) fn of_problem(status: StatusCode, problem: Problem) -> Self {
+        let detail = problem.detail.or_text(status.canonical_reason().unwrap_or_default());
+        let faults = problem.errors.iter().map(|fault| fault.detail.as_str());
+        let hints = faults.chain([problem.hint.text()]).filter(|hint| !detail.contains(hint));
         let mut hints: Vec<_> = hints.map(str::to_owned).collect();
-        if let Some(id) = problem["request_id"].as_str().filter(|_| status.is_server_error()) {
+        if let Some(id) = problem.request_id.as_ref().filter(|_| status.is_server_error()) {
             hints.push(format!("The node's log has more under request {id}."));
         }
         // A form's fields are named after the members of the request.
-        let detail = match problem["errors"][0]["pointer"].text().strip_prefix('/') {
+        let detail = match problem.errors.first().and_then(|fault| fault.pointer.strip_prefix('/'))
+        {
             Some(member) => detail.replace(&format!("'/{member}'"), &ui::label(member)),
             None => detail.to_owned(),
         };
-        Self { status, code: problem["code"].text().into(), detail, hints }
+        Self { status, code: problem.code, detail, hints }
     }
 
     /// Whether the node has no leader, or did not catch up with it in time.

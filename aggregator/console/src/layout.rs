@@ -1,6 +1,8 @@
 //! The frame around every page: menu, top bar and heading.
 
 use maud::{DOCTYPE, ToHtml};
+use wardmesh_model::system::faults::Fault;
+use wardmesh_model::system::sites::{SiteHealth, SiteView};
 
 use crate::prelude::*;
 use crate::ui::icon;
@@ -75,7 +77,7 @@ pub fn bare(title: &str, body: &Html) -> Html {
 pub(crate) fn frame(page: &Page, heading: &Heading, body: &Html) -> Html {
     let content = html! {
         a.skip href="#content" { "Skip to content" }
-        div.app data-idle-timeout=[page.user["idle_timeout"].as_u64()] {
+        div.app data-idle-timeout=[page.user.idle_timeout] {
             (rail(page, heading))
             header.top { (top_bar(page, heading)) (lag(page)) (failed_check(page)) }
             main.stack #content tabindex="-1" {
@@ -113,7 +115,7 @@ fn rail(page: &Page, heading: &Heading) -> Html {
             button.toggle type="button" aria-expanded="false" data-toggle { (icon("M4 7h16M4 12h16M4 17h16")) "Menu" }
             @for entry in &navigation::MENU {
                 // Only a person has work of their own.
-                @let path = if entry.label == "Work" && page.user["person"].is_null() { "/work-items/all" } else { entry.paths[0] };
+                @let path = if entry.label == "Work" && page.user.person.is_none() { "/work-items/all" } else { entry.paths[0] };
                 a href=(page.link(path)) aria-current=[(current == Some(entry.label)).then_some("page")] {
                     (icon(entry.icon)) span { (entry.label) }
                 }
@@ -125,8 +127,7 @@ fn rail(page: &Page, heading: &Heading) -> Html {
 fn top_bar(page: &Page, heading: &Heading) -> Html {
     let view = heading.parent.as_ref().map_or_else(|| page.back(), |(_, link)| link.clone());
     let view = view.without("cursor");
-    let roles: Vec<_> =
-        page.user["roles"].items().iter().map(|role| ui::label(role.text())).collect();
+    let roles: Vec<_> = page.user.roles.iter().map(|role| ui::label(role.as_str())).collect();
     html! {
         div.top-bar {
             details.menu {
@@ -162,14 +163,14 @@ fn top_bar(page: &Page, heading: &Heading) -> Html {
             }
             span.user {
                 strong {
-                    @if let Some(name) = page.user["person"].as_str() { a href="/console/account" { (name) } }
-                    @else if page.user["name"] == "host" { "Local access" }
-                    @else { (page.user["name"].text()) }
+                    @if let Some(name) = &page.user.person { a href="/console/account" { (name) } }
+                    @else if page.user.name == "host" { "Local access" }
+                    @else { (page.user.name) }
                 }
                 small { (roles.join(", ")) }
             }
             // A trusted caller on the node's own host has no session.
-            @if page.user["name"] == "host" {
+            @if page.user.name == "host" {
                 a.button.quiet href="/console/sign-in" { "Sign in" }
             } @else {
                 form method="post" action="/console/sign-out" { (page.form_state()) button.quiet { "Sign out" } }
@@ -180,18 +181,19 @@ fn top_bar(page: &Page, heading: &Heading) -> Html {
 
 /// Whether every site in view delivers data.
 fn freshness(page: &Page) -> Html {
-    let meta = &page.sites["meta"];
-    let in_view = |id: &Value| page.site().is_empty() || id == page.site();
-    let active = |site: &&Value| in_view(&site["id"]) && site["health"] != "retired";
-    let total = page.sites.items().iter().filter(active).count() as u64;
-    let sites = || page.sites.items().iter().filter(active);
-    let is_partial = |site: &&Value| meta["partial_sites"].items().contains(&site["id"]);
-    let is_blind = |site: &&Value| site["health"] == "blind";
-    let partial = sites().filter(|site| is_partial(site) || is_blind(site)).count();
-    let has_stopped = sites().all(|site| is_blind(&site) || site["health"] == "silent");
+    let meta = &page.sites.meta;
+    let in_view = |site: &SiteView| page.site().is_empty() || site.id.as_str() == page.site();
+    let active = |site: &&SiteView| in_view(site) && site.health != SiteHealth::Retired;
+    let sites = || page.sites.data.iter().filter(active);
+    let total = sites().count();
+    let is_partial = |site: &SiteView| meta.partial_sites.contains(&site.id);
+    let partial =
+        sites().filter(|site| is_partial(site) || site.health == SiteHealth::Blind).count();
+    let has_stopped =
+        sites().all(|site| matches!(site.health, SiteHealth::Blind | SiteHealth::Silent));
     let has_fault = failed_checks(page)
-        .any(|fault| matches!(fault["check"].text(), "capture" | "disk" | "address"));
-    let open = page.faults_in_view().count() as u64;
+        .any(|fault| matches!(fault.check.as_str(), "capture" | "disk" | "address"));
+    let open = page.faults_in_view().count();
     let (tone, text) = match (total, partial) {
         (0, _) => (Tone::Neutral, "No sites are monitored".to_owned()),
         _ if has_stopped => (Tone::High, "Not capturing".to_owned()),
@@ -209,18 +211,18 @@ fn freshness(page: &Page) -> Html {
     html! {
         div.freshness {
             a.signal.(tone) href=(page.link("/coverage")) { (text) }
-            small { (ui::time(&meta["as_of"])) }
+            small { (ui::time(meta.as_of)) }
         }
     }
 }
 
-fn failed_checks(page: &Page) -> impl Iterator<Item = &Value> {
-    page.faults_in_view().filter(|fault| fault["failed"].flag())
+fn failed_checks(page: &Page) -> impl Iterator<Item = &Fault> {
+    page.faults_in_view().filter(|fault| fault.failed)
 }
 
 /// The first failed check with its remedy.
 fn failed_check(page: &Page) -> Html {
-    let others = failed_checks(page).skip(1).count() as u64;
+    let others = failed_checks(page).skip(1).count();
     html! {
         @if let Some(fault) = failed_checks(page).next() {
             p.lag.signal.high { span {
@@ -235,7 +237,7 @@ fn failed_check(page: &Page) -> Html {
 
 /// Says so if the page's data may be older than its time.
 fn lag(page: &Page) -> Html {
-    let staleness = page.sites["meta"]["staleness_ms"].number();
+    let staleness = page.sites.meta.staleness_ms.unwrap_or(0);
     html! {
         @if page.may_be_stale() {
             p.lag.signal.high { "The cluster has no leader or this node lags: data may be outdated and changes may fail" }
@@ -249,18 +251,18 @@ fn lag(page: &Page) -> Html {
 
 impl Page {
     /// The failed checks and then the warnings, of the whole server and the chosen site.
-    pub(crate) fn faults_in_view(&self) -> impl Iterator<Item = &Value> {
-        let in_view =
-            |site: &Value| site.is_null() || self.site().is_empty() || site == self.site();
-        self.faults["faults"].items().iter().filter(move |fault| in_view(&fault["site"]))
+    pub(crate) fn faults_in_view(&self) -> impl Iterator<Item = &Fault> {
+        let in_view = |site: &str| self.site().is_empty() || site == self.site();
+        let all = self.faults.iter().flat_map(|answer| &answer.faults);
+        all.filter(move |fault| fault.site.as_ref().is_none_or(|site| in_view(site.as_str())))
     }
 
     /// A fault's site, cause and remedy.
-    pub(crate) fn fault(&self, fault: &Value) -> Html {
+    pub(crate) fn fault(&self, fault: &Fault) -> Html {
         html! {
-            @if let Some(site) = fault["site"].as_str() { (self.site_title(site)) ": " }
-            (ui::sentence(&self.prose(fault["message"].text()))) ". "
-            (ui::advice(self, &ui::sentence(fault["remedy"].text()))) "."
+            @if let Some(site) = &fault.site { (self.site_title(site)) ": " }
+            (ui::sentence(&self.prose(&fault.message))) ". "
+            (ui::advice(self, &ui::sentence(&fault.remedy))) "."
         }
     }
 }

@@ -1,20 +1,24 @@
 //! The web console and the posture report.
 //!
 //! ```text
-//! request ─► pages ─► api: JSON, read as the visitor ─► ui and layout ─► HTML
+//! request ─► pages ─► api: `model` values, read as the visitor ─► ui and layout ─► HTML
 //! ```
 //!
 //! Pages call the HTTP API with the visitor's identity, so the API alone enforces permissions and site scope.
+//! An answer that does not fit its type is an error, and never an empty value.
 //!
 //! # Example
 //!
 //! A page gets all its data from API paths. The report takes the function that reads them:
 //!
 //! ```
-//! use wardmesh_console::{ReportScope, posture_report};
+//! use wardmesh_console::{ReportError, ReportScope, posture_report};
 //!
-//! let html = posture_report(ReportScope::AllSites, |path, _count| Err(format!("cannot read {path}")));
-//! assert!(html.unwrap_err().starts_with("cannot read /"));
+//! let html = posture_report(ReportScope::AllSites, |path, _count| Err(path.to_owned()));
+//! assert!(matches!(html, Err(ReportError::Request(path)) if path == "/api/v1/sites"));
+//!
+//! let html = posture_report(ReportScope::AllSites, |_, _| Ok::<_, ()>(serde_json::json!({})));
+//! assert!(matches!(html, Err(ReportError::Unreadable(_))));
 //! ```
 
 pub mod answers;
@@ -30,7 +34,6 @@ mod export;
 mod failure;
 mod figures;
 mod form;
-mod json;
 mod layout;
 mod link;
 mod manual;
@@ -41,10 +44,12 @@ mod recovery;
 mod report;
 mod router;
 pub mod sign_in;
+mod source;
 #[cfg(test)]
 mod testing;
 #[cfg(test)]
 mod tests;
+mod text;
 mod ui;
 
 pub use api::{Api, Visitor};
@@ -53,7 +58,7 @@ pub use digest::{Digest, digest};
 pub use layout::bare;
 pub use pages::pages;
 pub use pages::{finding_title, operation_forms};
-pub use report::{ReportScope, posture_report};
+pub use report::{ReportError, ReportScope, posture_report};
 pub use router::OperationForm;
 
 /// What a page module imports.
@@ -61,13 +66,15 @@ mod prelude {
     pub(crate) use axum::extract::Path;
     pub(crate) use maud::{Html, html};
     pub(crate) use serde_json::{Value, json};
+    pub(crate) use wardmesh_model::envelope::List;
+    pub(crate) use wardmesh_model::members::Time;
 
     pub(crate) use crate::failure::{Failure, Reply};
     pub(crate) use crate::form::{Form, Upload};
-    pub(crate) use crate::json::Json;
     pub(crate) use crate::layout::Heading;
     pub(crate) use crate::link::Link;
     pub(crate) use crate::page::Page;
     pub(crate) use crate::router::{Router, get, post};
+    pub(crate) use crate::text::Text;
     pub(crate) use crate::ui::{self, Field, Table, Tone, chart};
 }

@@ -8,8 +8,12 @@ use axum::http::{Method, StatusCode};
 use axum::response::{self, IntoResponse, Redirect, Response};
 use data_encoding::HEXLOWER;
 use jiff::tz::TimeZone;
+use serde::de::DeserializeOwned;
 use sha2::{Digest, Sha256};
 use wardmesh_common::wording;
+use wardmesh_model::access::credentials::WhoAmI;
+use wardmesh_model::system::faults::Faults;
+use wardmesh_model::system::sites::SiteView;
 
 use crate::api::Visitor;
 use crate::prelude::*;
@@ -27,12 +31,10 @@ pub(crate) struct Page {
     here: Link,
     /// Set for a `POST`, whose own URL cannot be returned to.
     submission: Option<Submission>,
-    /// The answer of `/whoami`.
-    pub(crate) user: Value,
-    /// The answer of `/sites`.
-    pub(crate) sites: Value,
-    /// The answer of `/faults`.
-    pub(crate) faults: Value,
+    pub(crate) user: WhoAmI,
+    pub(crate) sites: List<SiteView>,
+    /// `None` if the visitor may not read them.
+    pub(crate) faults: Option<Faults>,
     /// The confirmation of the change that led here.
     pub(crate) notice: Option<String>,
     /// The number of that change, if it can be undone.
@@ -140,19 +142,25 @@ impl Page {
     }
 
     /// Reads an answer in the browser's time zone, or in UTC if the node does not know that zone.
-    pub(crate) async fn get_zoned(&self, link: Link) -> Result<Value, Failure> {
-        self.get(link.with("tz", &self.zone)).await
+    pub(crate) fn get_zoned<T: DeserializeOwned>(
+        &self,
+        link: Link,
+    ) -> impl Future<Output = Result<T, Failure>> {
+        self.get(link.with("tz", &self.zone))
     }
 
     /// Reads the page of a list that this view's `cursor` names.
-    pub(crate) async fn list(&self, link: Link) -> Result<Value, Failure> {
-        self.take(link.with("cursor", self.query("cursor")), ROWS_PER_PAGE).await
+    pub(crate) fn list<T: DeserializeOwned>(
+        &self,
+        link: Link,
+    ) -> impl Future<Output = Result<List<T>, Failure>> {
+        self.take(link.with("cursor", self.query("cursor")), ROWS_PER_PAGE)
     }
 
     /// The display name of a site.
-    pub(crate) fn site_title<'a>(&'a self, id: &'a str) -> &'a str {
-        let site = self.sites.items().iter().find(|site| site["id"] == id);
-        site.map_or(id, |site| site["title"].or(id))
+    pub(crate) fn site_title<'a>(&'a self, id: &'a (impl AsRef<str> + ?Sized)) -> &'a str {
+        let id = id.as_ref();
+        self.site_options().find(|(own, _)| *own == id).map_or(id, |(_, title)| title)
     }
 
     /// A sentence of the API with its sites' names and readable times.
@@ -163,27 +171,24 @@ impl Page {
     }
 
     /// [`Self::prose`] for a policy's warnings.
-    pub(crate) fn all_prose(&self, texts: &Value) -> Value {
-        texts.items().iter().map(|text| ui::policy_warning(&self.prose(text.text()))).collect()
+    pub(crate) fn all_prose(&self, texts: &[String]) -> Vec<String> {
+        texts.iter().map(|text| ui::policy_warning(&self.prose(text))).collect()
     }
 
-    /// The display names of an array of site ids.
-    pub(crate) fn site_titles(&self, ids: &Value) -> String {
-        ids.items().iter().map(|id| self.site_title(id.text())).collect::<Vec<_>>().join(", ")
+    /// The display names of sites, separated by commas.
+    pub(crate) fn site_titles(&self, ids: &[impl AsRef<str>]) -> String {
+        ids.iter().map(|id| self.site_title(id)).collect::<Vec<_>>().join(", ")
     }
 
     /// The visitor's sites as options of a select.
     pub(crate) fn site_options(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.sites
-            .items()
-            .iter()
-            .map(|site| (site["id"].text(), site["title"].or(site["id"].text())))
+        self.sites.data.iter().map(|site| (site.id.as_str(), site.title.or_text(site.id.as_str())))
     }
 
     /// Whether to offer an operation, such as `may("PATCH", "/devices/{id}")`. The API enforces the permission.
     pub(crate) fn may(&self, method: &str, route: &str) -> bool {
         let operation = format!("{method} /api/v1{route}");
-        self.user["operations"].as_array().is_none_or(|all| all.iter().any(|one| *one == operation))
+        self.user.operations.contains(&operation)
     }
 
     /// A form that makes a change. If its handler fails, this view returns with the error and the input.
@@ -227,16 +232,15 @@ impl Page {
 
     /// Like [`Self::done`], with the API's own words and an offer to undo, if it has them.
     pub(crate) async fn changed(&self, to: Link, otherwise: &str) -> Reply {
-        let change = self.undoable().await;
-        match change["summary"].as_str() {
-            Some(summary) => self.done(to, &format!("{summary}.{UNDO}{}", change["id"].number())),
+        match self.undoable().await {
+            Some(change) => self.done(to, &format!("{}.{UNDO}{}", change.summary, change.id)),
             None => self.done(to, otherwise),
         }
     }
 
     /// Whether one page of a list has all of its items.
-    pub(crate) fn shows_all(&self, list: &Value) -> bool {
-        self.query("cursor").is_empty() && list["page"]["next"].is_null()
+    pub(crate) fn shows_all<T>(&self, list: &List<T>) -> bool {
+        self.query("cursor").is_empty() && list.page.next.is_none()
     }
 
     /// The browser's time zone.

@@ -1,9 +1,12 @@
 //! The posture report: one body for the console's page and for a self-contained file.
 
 use maud::DOCTYPE;
+use wardmesh_model::envelope;
 
+use crate::api::Answer;
 use crate::assets::STYLES;
 use crate::prelude::*;
+use crate::source::ALL;
 
 mod evidence;
 mod frameworks;
@@ -29,34 +32,46 @@ pub enum ReportScope<'a> {
     },
 }
 
+/// Why there is no report.
+#[derive(Debug)]
+pub enum ReportError<E> {
+    Request(E),
+    /// An answer has another shape, as from a node of another release.
+    Unreadable(String),
+}
+
 /// Renders the posture report as an HTML document that loads nothing.
 ///
-/// `read` gets an API path with its query. Given a count, it follows the list's pages until it has that many items.
+/// `read` gets an API path with its query. Given a count, it follows the list's pages until it has that many items,
+/// and returns their `data` and `meta`.
 ///
 /// # Errors
-/// The first error of `read`.
+/// The first request that fails, or whose answer cannot be read.
 pub fn posture_report<E>(
     scope: ReportScope<'_>,
     mut read: impl FnMut(&str, Option<usize>) -> Result<Value, E>,
-) -> Result<String, E> {
-    let mut evidence = Evidence::new(scope);
-    for (answer, link, count) in evidence.sources() {
-        *answer = read(&link.to_string(), count)?;
+) -> Result<String, ReportError<E>> {
+    let mut read = |link: &Link, count: Option<usize>| {
+        let mut answer = read(&link.to_string(), count).map_err(ReportError::Request)?;
+        if let (Some(limit), Some(list)) = (count, answer.as_object_mut()) {
+            list.insert("page".to_owned(), json!(envelope::Page { next: None, limit }));
+        }
+        Ok(Answer(answer))
+    };
+    let unreadable = |failure: Failure| ReportError::Unreadable(failure.detail);
+    let sites = read(&Link::api("/sites"), Some(ALL))?.read().map_err(unreadable)?;
+    let mut evidence = Evidence::new(scope, &sites);
+    for source in evidence.sources() {
+        let answer = read(&source.link, source.count)?;
+        source.store(answer).map_err(unreadable)?;
     }
     Ok(document(&evidence))
 }
 
 pub(crate) async fn gather(page: &Page, scope: ReportScope<'_>) -> Result<Evidence, Failure> {
-    let mut evidence = Evidence::new(scope);
-    let reads = evidence.sources().into_iter().map(|(answer, link, count)| async move {
-        *answer = match count {
-            // This answer says whether the leader confirmed the data.
-            _ if link == Link::api("/sites") => page.sites.clone(),
-            Some(count) => page.take(link, count).await?,
-            None => page.get(link).await?,
-        };
-        Ok::<_, Failure>(())
-    });
+    // The page's own answer says whether the leader confirmed the data.
+    let mut evidence = Evidence::new(scope, &page.sites);
+    let reads = evidence.sources().into_iter().map(|source| source.fetch(page));
     futures::future::try_join_all(Vec::from_iter(reads)).await?;
     Ok(evidence)
 }
@@ -91,7 +106,12 @@ pub(crate) fn document(evidence: &Evidence) -> String {
 }
 
 /// A dated HTML document that loads nothing.
-pub(crate) fn file(title: &str, scope: &str, as_of: &Value, body: &Html) -> String {
+pub(crate) fn file(
+    title: &str,
+    scope: &str,
+    as_of: impl Into<Option<Time>>,
+    body: &Html,
+) -> String {
     let document = html! {
         (DOCTYPE)
         html lang="en" data-theme="light" {

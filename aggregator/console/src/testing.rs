@@ -11,11 +11,14 @@ use tower::ServiceExt;
 use crate::prelude::*;
 use crate::{Api, Visitor};
 
+pub(crate) mod described;
+
 /// A name that must stay text.
 pub(crate) const MARKUP: &str = "\"><img src=x>";
 pub(crate) const CSRF: &str = "test-csrf";
 
-/// Answers by method and path, and records the requests. Any other `GET` returns an empty list.
+/// Answers by method and path, and records the requests. Any other `GET` has an empty answer.
+/// Every answer is [`described`] in full.
 #[derive(Clone, Default)]
 pub(crate) struct FakeApi {
     answers: Vec<(String, u16, Value)>,
@@ -48,10 +51,9 @@ impl FakeApi {
     /// An administrator and one site, `north`.
     pub(crate) fn new() -> Self {
         let site = json!({ "id": "north", "title": "North Hospital", "health": "ok" });
-        Self::default().on("GET /whoami", json!({ "name": "tester", "roles": ["admin"] })).on(
-            "GET /sites",
-            json!({ "data": [site], "meta": { "as_of": "2026-03-02T12:00:00.000Z" } }),
-        )
+        Self::default()
+            .on("GET /whoami", json!({ "name": "tester", "roles": ["admin"] }))
+            .on("GET /sites", json!({ "data": [site] }))
     }
 
     /// Answers a request such as `GET /devices` or `GET /devices?cursor=2`. The last match wins.
@@ -131,12 +133,22 @@ impl Api for FakeApi {
     fn call(&self, request: Request<Body>) -> BoxFuture<'_, Response<Body>> {
         Box::pin(async move {
             let line = format!("{} {}", request.method(), request.uri()).replacen("/api/v1", "", 1);
-            let (status, answer) =
+            let (status, mut answer) =
                 match self.answers.iter().rfind(|(pattern, ..)| matches(pattern, &line)) {
                     Some((_, status, answer)) => (*status, answer.clone()),
-                    None if line.starts_with("GET") => (200, json!({ "data": [] })),
+                    None if line.starts_with("GET") => (200, json!({})),
                     None => panic!("unexpected request {line}"),
                 };
+            if line.starts_with("GET /whoami") && answer.get("operations").is_none() {
+                answer["operations"] = described::operations().into();
+            }
+            if status == 200 {
+                described::complete_answer(
+                    request.method().as_str(),
+                    request.uri().path(),
+                    &mut answer,
+                );
+            }
             let body = text(request.into_body()).await;
             self.calls.lock().unwrap().push((line, body));
             (StatusCode::from_u16(status).unwrap(), answer.to_string()).into_response()

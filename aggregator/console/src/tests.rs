@@ -2,6 +2,7 @@
 
 use crate::prelude::*;
 use crate::testing::FakeApi;
+use crate::testing::described::completed;
 
 #[test]
 fn links_encode_segments_and_values() {
@@ -43,11 +44,16 @@ async fn a_change_returns_to_the_console_with_a_notice_that_cannot_be_edited() {
 #[tokio::test]
 async fn an_export_follows_short_pages_and_defuses_formulas() {
     let first = vec![json!({ "name": "pump", "risk": { "score": 7 } }); 1000];
+    // The API has no such list, so its rows get no further members.
+    let page = |rows: Value, next: Option<&str>| {
+        let meta: Value = completed("Meta", json!({}));
+        json!({ "data": rows, "page": { "next": next, "limit": 1000 }, "meta": meta })
+    };
     let api = FakeApi::new()
-        .on("GET /devices", json!({ "data": first, "page": { "next": "b" } }))
-        .on("GET /devices?cursor=b", json!({ "data": [], "page": { "next": "c" } }))
-        .on("GET /devices?cursor=c", json!({ "data": [{ "name": "=1+1", "zone": "icu" }] }));
-    let csv = api.get("/console/export?format=csv&list=/api/v1/devices").await.body;
+        .on("GET /pumps", page(json!(first), Some("b")))
+        .on("GET /pumps?cursor=b", page(json!([]), Some("c")))
+        .on("GET /pumps?cursor=c", page(json!([{ "name": "=1+1", "zone": "icu" }]), None));
+    let csv = api.get("/console/export?format=csv&list=/api/v1/pumps").await.body;
     assert_eq!(
         csv,
         format!("\u{feff}name,risk.score,other\n{}'=1+1,,zone: icu\n", "pump,7,\n".repeat(1000))

@@ -1,6 +1,6 @@
 // Drives the console in Chromium against a three-node demo. The tests run in order and build on each other.
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { after, before, test } from "node:test";
 
@@ -12,7 +12,6 @@ import { evidence } from "./evidence.js";
 import { figures } from "./figures.js";
 import { fleets } from "./fleets.js";
 import { listLooks, listTasks } from "./lists.js";
-import { missingMembers, undefinedMembers } from "./members.js";
 import { Deployment, eventually } from "./servers.js";
 import { everydayTasks } from "./tasks.js";
 import { weeksWork } from "./work.js";
@@ -76,8 +75,6 @@ async function download(name = "Download") {
 const choose = (name, value) => page.getByRole("combobox", { name }).first().selectOption(value);
 
 before(async () => {
-  process.env.WARDMESH_CONSOLE_READS = `${directory}/reads`;
-  writeFileSync(process.env.WARDMESH_CONSOLE_READS, "");
   await demo.start(`${process.env.WARDMESH_BIN ?? "target/debug"}/wardmesh`, directory, ACCOUNTS);
   browser = await launch(demo.url);
   await eventually(async () => assert.equal((await demo.list("/findings?rule=incident"))[0]?.linked.length, 10));
@@ -342,8 +339,4 @@ scenario("signing out at the provider ends the session", async () => {
   await follow(tab, "button", "Yes, sign me out");
   await eventually(async () => assert.equal((await tab.request.get("/api/v1/whoami")).status(), 401));
   await tab.close();
-});
-
-test("no page reads a JSON member that does not exist", () => {
-  assert.deepEqual([...undefinedMembers(), ...missingMembers(process.env.WARDMESH_CONSOLE_READS)], []);
 });

@@ -1,33 +1,25 @@
 //! Checks of access control: the stricter settings that are off, and each node's key for local accounts.
 
-use wardmesh_common::doctor::Finding;
-use wardmesh_common::doctor::Say;
+use wardmesh_common::doctor::{Finding, Say};
+use wardmesh_model::access::settings::{AccessView, Recommendation};
 
-use super::Read;
-use super::at;
-use super::checked;
+use super::{Read, get, readable};
 
 const PATH: &str = "/api/v1/access";
 
 pub(super) fn recommend(read: Read<'_>, say: Say<'_>) {
-    let Some(access) = checked("access", read(PATH, false), say) else { return };
-    for one in access["recommendations"].as_array().into_iter().flatten() {
-        say(Finding::doubtful(
-            "access",
-            at(one, "/risk"),
-            format!(
-                "set {}; see docs/administer/access.md#recommended-settings",
-                at(one, "/setting")
-            ),
-        ));
+    let Some(access) = get::<AccessView>(read, "access", PATH, say) else { return };
+    for Recommendation { setting, risk } in access.recommendations {
+        let fix = format!("set {setting}; see docs/administer/access.md#recommended-settings");
+        say(Finding::doubtful("access", risk, fix));
     }
 }
 
 /// `recommend` reports a node that cannot be asked.
 pub(super) fn check_key(node: &str, read: Read<'_>, say: Say<'_>) {
-    if let Some(count @ 1..) =
-        read(PATH, false).ok().and_then(|access| access["unreadable_accounts"].as_u64())
-    {
+    let Ok(answer) = read(PATH, false) else { return };
+    let access = readable("accounts", &answer, &mut |finding| say(finding.of(node)));
+    if let Some(AccessView { unreadable_accounts: count @ 1.., .. }) = access {
         let says = format!(
             "its account key is missing or differs, so {count} of the local accounts cannot sign in there"
         );

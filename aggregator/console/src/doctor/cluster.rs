@@ -6,11 +6,9 @@ use std::time::Duration;
 use wardmesh_common::clock;
 use wardmesh_common::doctor::{Finding, Say};
 use wardmesh_common::time::Timestamp;
+use wardmesh_model::system::cluster::{BackupView, ClusterView, MemberStatusView};
 
-use serde_json::Value;
-
-use super::at;
-use super::describe_backup;
+use super::backup_in_words;
 
 /// Log entries that a member may be behind: a second's worth where much comes in.
 const LAG_MAX: u64 = 1_000;
@@ -24,39 +22,50 @@ const CLOCK_WRONG_MS: u64 = 10_000;
 /// A daily backup may fail once without a warning.
 const BACKUP_AGE_MAX: Duration = Duration::from_hours(50);
 
-/// Judges a cluster by what the asked node knows of it.
-pub(super) fn judge(cluster: &Value, members: &[Value], say: Say<'_>) {
-    if cluster["cluster"].is_null() {
+pub(super) const fn is_founded(cluster: &ClusterView) -> bool {
+    matches!(cluster.cluster, Some(Some(_)))
+}
+
+/// Judges a cluster by what the asked node knows of it. `None` is an answer that could not be read.
+pub(super) fn judge(
+    cluster: Option<&ClusterView>,
+    members: Option<&[MemberStatusView]>,
+    say: Say<'_>,
+) {
+    if cluster.is_some_and(|cluster| !is_founded(cluster)) {
         let says = "this node belongs to none yet";
         let way_out = "where other nodes have one, run 'wardmesh cluster replace' or 'add' there; else 'wardmesh cluster init', once";
         return say(Finding::bad("cluster", says, way_out));
     }
-    say(leader(cluster, members));
-    say(quorum(members));
-    say(versions(members));
-    if let Some(latest) = cluster.get("latest_backup") {
-        say(backup(latest, clock::now()));
+    if let Some(members) = members {
+        if let Some(cluster) = cluster {
+            say(leader(cluster, members));
+        }
+        say(quorum(members));
+        say(versions(members));
     }
-    for member in members {
-        let name = at(member, "/name");
-        if member["last_contact_ms"].is_null() {
+    if let Some(latest) = cluster.and_then(|cluster| cluster.latest_backup.as_ref()) {
+        say(backup(latest.as_ref(), clock::now()));
+    }
+    for status in members.unwrap_or_default() {
+        let name = &status.member.name;
+        if status.last_contact_ms.is_none() {
             let way_out = format!(
                 "start it; if its disk is lost: 'wardmesh cluster replace {} --with ADDRESS'",
-                at(member, "/id")
+                status.member.id
             );
             say(Finding::bad("member", "it is not heard", way_out).of(name));
             continue;
         }
-        say(lag(member).of(name.clone()));
-        say(clock(member).of(name));
+        say(lag(status).of(name));
+        say(clock(status).of(name));
     }
 }
 
-fn leader(cluster: &Value, members: &[Value]) -> Finding {
-    let leads = |member: &&Value| member["id"] == cluster["leader"];
-    match members.iter().find(leads) {
+fn leader(cluster: &ClusterView, members: &[MemberStatusView]) -> Finding {
+    match members.iter().find(|status| Some(status.member.id) == cluster.leader) {
         Some(leader) => {
-            let (name, term) = (at(leader, "/name"), at(cluster, "/term"));
+            let (name, term) = (&leader.member.name, cluster.term);
             Finding::good("leader", format!("{name} leads in term {term}"))
         }
         None => {
@@ -67,10 +76,10 @@ fn leader(cluster: &Value, members: &[Value]) -> Finding {
 }
 
 /// How many voters may fail before nothing can be agreed on.
-fn quorum(members: &[Value]) -> Finding {
-    let votes = |member: &&Value| member["voter"] == true;
+fn quorum(members: &[MemberStatusView]) -> Finding {
+    let votes = |status: &&MemberStatusView| status.member.voter;
     let voters = members.iter().filter(votes).count();
-    let heard = members.iter().filter(votes).filter(|member| !member["last_contact_ms"].is_null());
+    let heard = members.iter().filter(votes).filter(|status| status.last_contact_ms.is_some());
     let (heard, needed) = (heard.count(), voters / 2 + 1);
     let finding = match heard.checked_sub(needed) {
         None => {
@@ -98,10 +107,12 @@ fn quorum(members: &[Value]) -> Finding {
     finding.measured("voters", voters).measured("heard", heard)
 }
 
-fn versions(members: &[Value]) -> Finding {
-    let mut by = BTreeMap::<String, Vec<String>>::new();
-    for member in members.iter().filter(|member| !member["version"].is_null()) {
-        by.entry(at(member, "/version")).or_default().push(at(member, "/name"));
+fn versions(members: &[MemberStatusView]) -> Finding {
+    let mut by = BTreeMap::<&str, Vec<&str>>::new();
+    for status in members {
+        if let Some(version) = &status.version {
+            by.entry(version).or_default().push(&status.member.name);
+        }
     }
     let said: Vec<_> =
         by.iter().map(|(version, names)| format!("{version} ({})", names.join(", "))).collect();
@@ -116,12 +127,12 @@ fn versions(members: &[Value]) -> Finding {
     }
 }
 
-fn backup(latest: &Value, now: Timestamp) -> Finding {
-    let (says, fix) = (describe_backup(latest), "run 'wardmesh snapshot save FILE' every day");
-    let Ok(saved_at) = at(latest, "/at").parse() else {
+fn backup(latest: Option<&BackupView>, now: Timestamp) -> Finding {
+    let (says, fix) = (backup_in_words(latest), "run 'wardmesh snapshot save FILE' every day");
+    let Some(latest) = latest else {
         return Finding::doubtful("backup", says, fix);
     };
-    let age = now.since(saved_at);
+    let age = now.since(latest.at.0);
     let finding = match age <= BACKUP_AGE_MAX {
         true => Finding::good("backup", says),
         false => {
@@ -131,8 +142,8 @@ fn backup(latest: &Value, now: Timestamp) -> Finding {
     finding.measured("age_seconds", age.as_secs())
 }
 
-fn lag(member: &Value) -> Finding {
-    let lag = member["lag"].as_u64().unwrap_or_default();
+fn lag(member: &MemberStatusView) -> Finding {
+    let lag = member.lag.unwrap_or_default();
     let says = format!("reachable, {lag} entries behind");
     let finding = match lag <= LAG_MAX {
         true => Finding::good("member", says),
@@ -141,8 +152,8 @@ fn lag(member: &Value) -> Finding {
     finding.measured("lag", lag)
 }
 
-fn clock(member: &Value) -> Finding {
-    let offset = member["clock_offset_ms"].as_i64().unwrap_or_default();
+fn clock(member: &MemberStatusView) -> Finding {
+    let offset = member.clock_offset_ms.unwrap_or_default();
     let says = format!("it differs by {offset} ms from the asked node's");
     let way_out = "let all machines follow a time server";
     let finding = match offset.unsigned_abs() {
@@ -158,6 +169,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::testing::described::completed;
 
     /// The members by name: whether each is heard, how far behind, its clock, its version.
     fn said(members: &[(&str, bool, u64, i64, &str)], leader: Option<u64>) -> String {
@@ -165,13 +177,17 @@ mod tests {
             usize,
             &(&str, bool, u64, i64, &str),
         )| {
-            json!({"id": id + 1, "name": name, "voter": true, "lag": lag, "clock_offset_ms": clock,
-                "last_contact_ms": heard.then_some(0), "version": heard.then_some(version)})
+            completed(
+                "MemberStatusView",
+                json!({"id": id + 1, "name": name, "voter": true, "lag": lag, "clock_offset_ms": clock,
+                "last_contact_ms": heard.then_some(0), "version": heard.then_some(version)}),
+            )
         };
-        let members: Vec<_> = members.iter().enumerate().map(member).collect();
+        let members: Vec<MemberStatusView> = members.iter().enumerate().map(member).collect();
         let mut lines = Vec::new();
-        let cluster = json!({"cluster": "c-1", "leader": leader, "term": 7});
-        judge(&cluster, &members, &mut |finding| lines.push(finding.to_string()));
+        let cluster =
+            completed("ClusterView", json!({"cluster": "c-1", "leader": leader, "term": 7}));
+        judge(Some(&cluster), Some(&members), &mut |finding| lines.push(finding.to_string()));
         lines.join("\n")
     }
 
@@ -181,15 +197,16 @@ mod tests {
         for (latest, line) in [
             (json!(null), "! backup: none recorded"),
             (
-                json!({"at": "2026-01-05T02:00:00.000Z", "bytes": 1536}),
+                json!({"at": "2026-01-05T02:00:00.000Z", "bytes": 1536, "index": 1}),
                 "✓ backup: 2026-01-05T02:00:00.000Z, 1.5 KiB",
             ),
             (
-                json!({"at": "2026-01-02T12:00:00.000Z", "bytes": 9}),
+                json!({"at": "2026-01-02T12:00:00.000Z", "bytes": 9, "index": 1}),
                 "! backup: 2026-01-02T12:00:00.000Z, 9 B, 72 hours old",
             ),
         ] {
-            let said = backup(&latest, now).to_string();
+            let latest: Option<BackupView> = serde_json::from_value(latest).unwrap();
+            let said = backup(latest.as_ref(), now).to_string();
             assert!(said.starts_with(line), "{said}");
         }
     }
@@ -224,7 +241,8 @@ mod tests {
         }
         assert!(said(&[well], Some(1)).contains("! quorum: one node"));
         let mut lines = Vec::new();
-        judge(&json!({"cluster": null}), &[], &mut |finding| lines.push(finding.to_string()));
+        let unfounded = completed("ClusterView", json!({"cluster": null}));
+        judge(Some(&unfounded), Some(&[]), &mut |finding| lines.push(finding.to_string()));
         assert!(lines.len() == 1 && lines.join("").contains("wardmesh cluster init"), "{lines:?}");
     }
 }

@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
-use serde_json::Value;
 use wardmesh_common::doctor::{Finding, Say};
 use wardmesh_common::time::Timestamp;
-
-use super::at;
+use wardmesh_model::members::Time;
+use wardmesh_model::system::faults::{Fault, Faults};
 
 /// An authenticator's code is refused beyond this difference.
 const DIFFERENCE_MAX: Duration = Duration::from_mins(1);
@@ -29,18 +28,19 @@ const CHECKS: [&str; 15] = [
     "learning",
 ];
 
-/// Reports the answer of `/faults`, which arrived at `now`.
-pub(super) fn judge(answer: &Value, now: Timestamp, say: Say<'_>) {
-    let faults = answer["faults"].as_array().map_or(&[][..], Vec::as_slice);
+/// Reports an answer that arrived at `now`.
+pub(super) fn judge(answer: &Faults, now: Timestamp, say: Say<'_>) {
+    let faults = &answer.faults;
     // Each sink has a line of its own, whether it fails or not.
-    let is_of_sink = |fault: &Value| fault["check"] == "sinks" && fault["subject"].is_string();
+    let is_of_sink = |fault: &Fault| fault.check == "sinks" && fault.subject.is_some();
     for fault in faults.iter().filter(|fault| !is_of_sink(fault)) {
-        let check = CHECKS.into_iter().find(|check| fault["check"] == *check).unwrap_or("server");
-        let finding = if fault["failed"] == true { Finding::bad } else { Finding::doubtful };
-        let of = Vec::from_iter(["site", "subject"].iter().filter_map(|key| fault[key].as_str()));
-        say(finding(check, at(fault, "/message"), at(fault, "/remedy")).of(of.join("/")));
+        let check = CHECKS.into_iter().find(|check| fault.check == *check).unwrap_or("server");
+        let finding = if fault.failed { Finding::bad } else { Finding::doubtful };
+        let of =
+            Vec::from_iter(fault.site.iter().map(AsRef::as_ref).chain(fault.subject.as_deref()));
+        say(finding(check, &fault.message, &fault.remedy).of(of.join("/")));
     }
-    let Ok(wall) = at(answer, "/wall_clock").parse::<Timestamp>() else { return };
+    let Some(Time(wall)) = answer.wall_clock else { return };
     if wall.since(now).max(now.since(wall)) >= DIFFERENCE_MAX {
         let [theirs, ours] = [wall, now].map(Timestamp::to_rfc3339_millis);
         let says = format!("the server's clock shows {theirs}, and this machine's {ours}");
@@ -49,7 +49,7 @@ pub(super) fn judge(answer: &Value, now: Timestamp, say: Say<'_>) {
             says,
             "set the wrong one right, and let both follow a time server",
         ));
-    } else if faults.iter().all(|fault| fault["check"] != "clock") {
+    } else if faults.iter().all(|fault| fault.check != "clock") {
         say(Finding::good("clock", "the wall clock agrees with the cluster's time"));
     }
 }

@@ -1,10 +1,15 @@
 //! Checks of the systems that a cluster works with: sinks, connectors, backups and ClickHouse.
 
-use serde_json::Value;
 use wardmesh_common::doctor::{Finding, Say};
 use wardmesh_common::rule::RuleName;
+use wardmesh_model::access::credentials::WhoAmI;
+use wardmesh_model::detection::findings::FindingView;
+use wardmesh_model::members::Time;
+use wardmesh_model::sets::FindingStatus;
+use wardmesh_model::system::connectors::ConnectorView;
+use wardmesh_model::system::sinks::SinkView;
 
-use super::{Read, at, checked, list};
+use super::{Read, checked, list, readable};
 
 /// The checks that read findings, each with its rule.
 const RULES: [(&str, &str); 4] = [
@@ -15,33 +20,40 @@ const RULES: [(&str, &str); 4] = [
 ];
 
 pub(super) fn check(read: Read<'_>, say: Say<'_>) {
-    for (check, path) in [("sinks", "/api/v1/sinks"), ("connectors", "/api/v1/connectors")] {
-        for one in list(read, check, path, say).unwrap_or_default() {
-            say(judge(check, &one).of(at(&one, "/name")));
-        }
+    for sink in list::<SinkView>(read, "sinks", "/api/v1/sinks", say).unwrap_or_default() {
+        let finding = judge("sinks", sink.error, sink.delivered_at).unwrap_or_else(|| {
+            let fix = format!("try it with 'wardmesh sinks test {}'", sink.name);
+            Finding::doubtful("sinks", "no notification has been delivered yet", fix)
+        });
+        say(finding.of(sink.name));
+    }
+    for one in
+        list::<ConnectorView>(read, "connectors", "/api/v1/connectors", say).unwrap_or_default()
+    {
+        let finding = judge("connectors", one.error, one.synced_at).unwrap_or_else(|| {
+            Finding::doubtful(
+                "connectors",
+                "no sync has finished yet",
+                "see 'wardmesh connectors list'",
+            )
+        });
+        say(finding.of(one.name));
     }
     findings(read, say);
 }
 
 /// Judges a sink or a connector by its own status, which does not change when its finding is closed or suppressed.
-fn judge(check: &'static str, one: &Value) -> Finding {
-    let latest = one["delivered_at"].as_str().or(one["synced_at"].as_str());
-    match (one["error"].as_str(), latest) {
-        (Some(error), _) => Finding::bad(check, error, format!("see 'wardmesh {check} list'")),
-        (None, Some(latest)) => Finding::good(check, format!("last succeeded at {latest}")),
-        (None, None) if check == "sinks" => {
-            let fix = format!("try it with 'wardmesh sinks test {}'", at(one, "/name"));
-            Finding::doubtful(check, "no notification has been delivered yet", fix)
-        }
-        (None, None) => {
-            Finding::doubtful(check, "no sync has finished yet", "see 'wardmesh connectors list'")
-        }
+/// `None` if it has neither failed nor succeeded.
+fn judge(check: &'static str, error: Option<String>, latest: Option<Time>) -> Option<Finding> {
+    match error {
+        Some(error) => Some(Finding::bad(check, error, format!("see 'wardmesh {check} list'"))),
+        None => latest.map(|latest| Finding::good(check, format!("last succeeded at {latest}"))),
     }
 }
 
 fn findings(read: Read<'_>, say: Say<'_>) {
     let Some(caller) = checked("history", read("/api/v1/whoami", false), say) else { return };
-    if caller["sites"].is_array() {
+    if readable("history", &caller, say).is_some_and(|caller: WhoAmI| caller.sites.is_some()) {
         let says = "not checked: its findings belong to no site";
         return say(Finding::doubtful("history", says, "use a token for all sites"));
     }
@@ -50,13 +62,14 @@ fn findings(read: Read<'_>, say: Say<'_>) {
         else {
             return;
         };
-        let is_pending = |one: &&Value| one["status"] == "open" || one["status"] == "ack";
+        let is_pending =
+            |one: &&FindingView| matches!(one.status, FindingStatus::Open | FindingStatus::Ack);
         // A sink's own finding repeats its status, but that of a follower's files has no other source.
-        let is_new = |one: &&Value| check != "secrets" || one["detail"]["node"].is_string();
+        let is_new = |one: &&FindingView| check != "secrets" || one.detail.contains_key("node");
         for finding in findings.iter().filter(is_pending).filter(is_new) {
-            let error = finding["detail"]["error"].as_str().map(|error| format!(" ({error})"));
-            let fix = format!("see 'wardmesh findings explain {}'", at(finding, "/id"));
-            say(Finding::bad(check, at(finding, "/title") + &error.unwrap_or_default(), fix));
+            let error = finding.detail.get("error").map_or_default(|error| format!(" ({error})"));
+            let fix = format!("see 'wardmesh findings explain {}'", finding.id);
+            say(Finding::bad(check, format!("{}{error}", finding.title), fix));
         }
     }
 }

@@ -1,10 +1,7 @@
 //! Sensors that deliver nothing, and traffic that sensors received but could not read.
 
 use wardmesh_common::doctor::{Finding, MIRRORED, Say, unread_frames};
-
-use serde_json::Value;
-
-use super::at;
+use wardmesh_model::system::sensors::{SensorState, SensorView};
 
 /// Counters of lost NetFlow, what they count, and the remedy. Missing templates are normal after a start.
 const NETFLOW_LOSSES: [(&str, &str, &str); 7] = [
@@ -42,48 +39,54 @@ fn unread_exports(count: impl Fn(&str) -> u64) -> impl Iterator<Item = Finding> 
     })
 }
 
-fn absence(sensor: &Value) -> Option<Finding> {
+fn absence(state: SensorState) -> Option<Finding> {
     let on_host = "run 'wardmesh-sensor doctor' on its host";
-    let (says, fix) = match sensor["state"].as_str()? {
-        "silent" => ("no data for five minutes", on_host),
-        "enrolled" => ("no data since it enrolled", on_host),
-        "quarantined" => ("quarantined, so its data is refused", "see 'wardmesh sensors list'"),
-        "unknown" => ("not checked: this node has no contact with a leader", "ask another node"),
-        _ => return None,
+    let (says, fix) = match state {
+        SensorState::Silent => ("no data for five minutes", on_host),
+        SensorState::Enrolled => ("no data since it enrolled", on_host),
+        SensorState::Quarantined => {
+            ("quarantined, so its data is refused", "see 'wardmesh sensors list'")
+        }
+        SensorState::Unknown => {
+            ("not checked: this node has no contact with a leader", "ask another node")
+        }
+        SensorState::Online | SensorState::Revoked => return None,
     };
     Some(Finding::doubtful("sensor", says, fix))
 }
 
 /// Judges the state and the health counters of each sensor that is not revoked.
-pub(super) fn judge(sensors: &[Value], say: Say<'_>) {
-    for sensor in sensors.iter().filter(|sensor| sensor["revoked_at"].is_null()) {
-        let count = |key: &str| sensor["health"][key].as_u64().unwrap_or(0);
+pub(super) fn judge(sensors: &[SensorView], say: Say<'_>) {
+    for sensor in sensors.iter().filter(|sensor| sensor.revoked_at.is_none()) {
+        let count = |key: &str| sensor.health.get(key).copied().unwrap_or(0);
         let unfinished = Some(count("dropped.logs.unfinished")).filter(|logs| *logs > 0).map(|logs| {
             let what = format!("{logs} logs were rotated away while the sensor was stopped, so their last lines may be missing");
             Finding::doubtful("logs", what, "keep rotated logs uncompressed in their folder for a day").measured("unfinished", logs)
         });
         // The list of faults has the hosts whose frames are cut now, and this count never falls.
-        let is_graded = sensor["health"][MIRRORED].is_u64();
+        let is_graded = sensor.health.contains_key(MIRRORED);
         let unread = unread_frames(count).into_iter();
-        for finding in absence(sensor)
+        for finding in absence(sensor.state)
             .into_iter()
             .chain(unread.filter(|finding| !is_graded || finding.check != "truncated"))
             .chain(unread_exports(count))
             .chain(unfinished)
         {
-            say(finding.of(format!("{}/{}", at(sensor, "/site"), at(sensor, "/name"))));
+            say(finding.of(format!("{}/{}", sensor.site, sensor.name)));
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use crate::testing::described::completed;
+
     #[test]
     fn dropped_netflow_is_reported_with_its_sensor() {
         let health = serde_json::json!({"dropped.netflow.unknown_exporter": 20, "dropped.netflow.no_template": 3});
         let mut said = String::new();
         let sensor = serde_json::json!({"site": "a", "name": "core", "health": health});
-        super::judge(&[sensor], &mut |finding| said += &finding.to_string());
+        super::judge(&[completed("Sensor", sensor)], &mut |finding| said += &finding.to_string());
         assert_eq!(
             said,
             "! netflow a/core: 20 datagrams came from an unlisted sender; add the sender in the sensor's log to 'exporters'"

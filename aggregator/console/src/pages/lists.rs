@@ -2,9 +2,17 @@
 //!
 //! The API reads and words the filter, so nothing here knows a list's fields.
 
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
 use axum::response::IntoResponse;
+use wardmesh_model::detection::findings::FindingView;
+use wardmesh_model::envelope::{self, Meta};
+use wardmesh_model::inventory::devices::DeviceView;
+use wardmesh_model::lists::{ListField, ListKind, ListPage, ListRow, ListSummary, ListTerm};
 
 use super::work::views;
+use crate::api::Answer;
 use crate::page::ROWS_PER_PAGE;
 use crate::prelude::*;
 
@@ -34,10 +42,11 @@ pub(crate) struct List<'a> {
     part: Part,
     /// Columns that the page adds.
     pub(super) supplements: Vec<Supplement>,
-    /// Null after a mistake.
-    pub(super) answer: Value,
-    /// The answer of `/lists`.
-    schemas: Value,
+    /// `None` after a mistake.
+    pub(super) answer: Option<ListPage>,
+    /// The finding of each row that has one, by the row's ID.
+    findings: BTreeMap<String, FindingView>,
+    schemas: Vec<ListKind>,
     /// The address that was asked for.
     asked: Link,
     mistake: Option<Failure>,
@@ -80,26 +89,44 @@ fn with_columns(kind: &Kind, address: Link) -> Link {
 }
 
 /// Whether a term selects a value of a field, alone or among others.
-fn asks_for(term: &Value, field: &str, value: &str) -> bool {
-    let mut values = term["text"].text().split([':', ',']).skip(1);
-    term["field"] == field
-        && !term["negated"].flag()
+fn asks_for(term: &ListTerm, field: &str, value: &str) -> bool {
+    let mut values = term.text.split([':', ',']).skip(1);
+    term.field == field
+        && !term.negated
         && values.any(|one| one.trim_matches('"').eq_ignore_ascii_case(value))
 }
 
 /// Names the device in each term that has one device ID. An unknown ID stays.
-async fn name_devices(page: &Page, answer: &mut Value) {
-    let terms = answer.pointer_mut("/summary/terms").and_then(Value::as_array_mut);
-    for term in terms.into_iter().flatten() {
-        let words = term["words"].text().to_owned();
+async fn name_devices(page: &Page, terms: &mut [ListTerm]) {
+    for term in terms {
         if let [id] =
-            words.split(' ').filter(|word| word.starts_with("dev_")).collect::<Vec<_>>()[..]
-            && let Ok(device) = page.get(Link::api("/devices").join(id)).await
+            term.words.split(' ').filter(|word| word.starts_with("dev_")).collect::<Vec<_>>()[..]
+            && let Ok(device) = page.get::<DeviceView>(Link::api("/devices").join(id)).await
         {
-            term["words"] = words.replace(id, ui::device_name(&device)).into();
-            term["label"] = term["label"].text().trim_end_matches(" ID").into();
+            term.words = term.words.replace(id, &device.display_name);
+            term.label = term.label.trim_end_matches(" ID").into();
         }
     }
+}
+
+fn take_findings(rows: &mut [ListRow]) -> Result<BTreeMap<String, FindingView>, Failure> {
+    let records = rows.iter_mut().filter_map(|row| Some((row.finding.take()?, row.id.clone())));
+    records.map(|(record, id)| Ok((id, Answer(record).read()?))).collect()
+}
+
+/// The values of a row's field. There are none if the row lacks the field.
+fn values<'r>(row: &'r ListRow, field: &str) -> &'r [Value] {
+    row.values.get(field).map_or(&[], Vec::as_slice)
+}
+
+/// The first of them, if it is text, or else `""`.
+pub(super) fn first_value<'r>(row: &'r ListRow, field: &str) -> &'r str {
+    values(row, field).first().and_then(Value::as_str).unwrap_or_default()
+}
+
+/// All of them as people read them, separated by commas.
+fn words(row: &ListRow, field: &str) -> String {
+    row.cells.get(field).map_or_default(|words| words.join(", "))
 }
 
 impl<'a> List<'a> {
@@ -120,26 +147,30 @@ impl<'a> List<'a> {
         };
         let mut asked = part.address(page);
         let (mut answer, mistake) = match part.fetch(page, &asked, rows).await {
-            Err(failure) if failure.code == "invalid-parameter" => (Value::Null, Some(failure)),
-            answer => (answer?, None),
+            Err(failure) if failure.code == "invalid-parameter" => (None, Some(failure)),
+            answer => (Some(answer?), None),
         };
-        let corrected = answer["summary"]["corrected"].as_str().map(str::to_owned);
-        let typed = corrected
-            .is_some()
-            .then(|| normalised(&part.home, &asked, &answer).value("filter").to_owned());
-        if let Some(filter) = &corrected {
-            asked = normalised(&part.home, &asked, &answer).with("filter", filter);
-            answer = part.fetch(page, &asked, rows).await?;
+        let mut typed = None;
+        let mut findings = BTreeMap::new();
+        if let Some(answer) = &mut answer {
+            if let Some(corrected) = &answer.summary.corrected {
+                let address = normalised(&part.home, &asked, &answer.summary);
+                typed = Some(address.value("filter").to_owned());
+                asked = address.with("filter", corrected);
+                *answer = part.fetch(page, &asked, rows).await?;
+            }
+            name_devices(page, &mut answer.summary.terms).await;
+            findings = take_findings(&mut answer.data)?;
         }
-        name_devices(page, &mut answer).await;
-        let schemas = page.get(Link::api("/lists")).await?;
+        let schemas: envelope::List<ListKind> = page.get(Link::api("/lists")).await?;
         Ok(Self {
             page,
             kind,
             part,
             supplements: Vec::new(),
             answer,
-            schemas,
+            findings,
+            schemas: schemas.data,
             asked,
             mistake,
             typed,
@@ -150,16 +181,27 @@ impl<'a> List<'a> {
         self.mistake.is_some()
     }
 
-    fn summary(&self) -> &Value {
-        &self.answer["summary"]
+    /// Empty after a mistake.
+    pub(super) fn summary(&self) -> &ListSummary {
+        static EMPTY: LazyLock<ListSummary> = LazyLock::new(ListSummary::default);
+        self.answer.as_ref().map_or(&EMPTY, |answer| &answer.summary)
     }
 
-    pub(super) fn total(&self) -> u64 {
-        self.summary()["total"].number()
+    pub(super) fn rows(&self) -> &[ListRow] {
+        self.answer.as_ref().map_or(&[], |answer| &answer.data)
     }
 
-    fn terms(&self) -> &[Value] {
-        self.summary()["terms"].items()
+    /// `None` after a mistake.
+    pub(super) fn meta(&self) -> Option<&Meta> {
+        self.answer.as_ref().map(|answer| &answer.meta)
+    }
+
+    pub(super) fn total(&self) -> usize {
+        self.summary().total
+    }
+
+    fn terms(&self) -> &[ListTerm] {
+        &self.summary().terms
     }
 
     /// Whether the reader chose other columns than the default ones.
@@ -168,11 +210,11 @@ impl<'a> List<'a> {
     }
 
     fn shows_column(&self, name: &str) -> bool {
-        self.summary()["columns"].items().iter().any(|column| column["name"] == name)
+        self.summary().columns.iter().any(|column| column.name == name)
     }
 
     fn filters_by(&self, field: &str) -> bool {
-        self.terms().iter().any(|term| term["field"] == field)
+        self.terms().iter().any(|term| term.field == field)
     }
 
     pub(super) fn asks_for(&self, field: &str, value: &str) -> bool {
@@ -181,13 +223,13 @@ impl<'a> List<'a> {
 
     /// Its address, with released parameters as terms.
     fn here(&self) -> Link {
-        normalised(&self.part.home, &self.asked, &self.answer)
+        normalised(&self.part.home, &self.asked, self.summary())
     }
 
     /// Its address with some terms instead of those that `is_dropped` picks.
-    pub(super) fn refined(&self, is_dropped: impl Fn(&Value) -> bool, added: &str) -> Link {
+    pub(super) fn refined(&self, is_dropped: impl Fn(&ListTerm) -> bool, added: &str) -> Link {
         let kept =
-            self.terms().iter().filter(|term| !is_dropped(term)).map(|term| term["text"].text());
+            self.terms().iter().filter(|term| !is_dropped(term)).map(|term| term.text.as_str());
         self.here().with("filter", filter_of(kept.chain([added])))
     }
 
@@ -196,7 +238,7 @@ impl<'a> List<'a> {
         let here = self.here();
         link.with("filter", here.value("filter"))
             .with("site", here.value("site"))
-            .with("tz", self.summary()["tz"].text())
+            .with("tz", &self.summary().tz)
     }
 
     /// The menus for views, watches and exports.
@@ -204,7 +246,7 @@ impl<'a> List<'a> {
         if self.mistake.is_some() {
             return Ok(Html::default());
         }
-        let zoned = self.here().with("tz", self.summary()["tz"].text());
+        let zoned = self.here().with("tz", &self.summary().tz);
         // An address with released parameters can be saved before the cluster's upgrade too.
         let stored = match (self.kind.name, self.asked.value("filter")) {
             _ if self.typed.is_some() => {
@@ -240,21 +282,20 @@ impl<'a> List<'a> {
     }
 }
 
-fn normalised(home: &Link, asked: &Link, answer: &Value) -> Link {
-    let summary = &answer["summary"];
-    let names = |fields: &Value| {
-        Vec::from_iter(fields.items().iter().map(|field| field["name"].text())).join(",")
+fn normalised(home: &Link, asked: &Link, summary: &ListSummary) -> Link {
+    let names = |fields: &[ListField]| {
+        Vec::from_iter(fields.iter().map(|field| field.name.as_str())).join(",")
     };
     let if_asked =
         |name, value: String| if asked.value(name).is_empty() { String::new() } else { value };
     // Several sites are a term.
     let has_one_site = asked.pairs().filter(|(name, _)| *name == "site").count() == 1;
     home.clone()
-        .with("filter", filter_of(summary["terms"].items().iter().map(|term| term["text"].text())))
+        .with("filter", filter_of(summary.terms.iter().map(|term| term.text.as_str())))
         .with("site", if has_one_site { asked.value("site") } else { "" })
-        .with("group", names(&summary["group"]))
-        .with("sort", if_asked("sort", summary["sort"].plain()))
-        .with("columns", if_asked("columns", names(&summary["columns"])))
+        .with("group", names(&summary.group))
+        .with("sort", if_asked("sort", summary.sort.clone()))
+        .with("columns", if_asked("columns", names(&summary.columns)))
         .with("tz", asked.value("tz"))
 }
 

@@ -24,7 +24,7 @@ use crate::router::OperationForm;
 use crate::{export, form, recovery};
 
 pub(crate) use detection::findings::brief_source as brief_findings;
-pub use detection::findings::title as finding_title;
+pub use detection::findings::finding_title;
 pub(crate) use parts::{has_advisories, remedy_units};
 
 /// Every page under `/console`. Requests must carry a [`Visitor`](crate::Visitor) extension.

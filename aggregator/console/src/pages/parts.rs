@@ -1,5 +1,13 @@
 //! Fields and blocks that the workflow screens share.
 
+use serde::de::{DeserializeOwned, IgnoredAny};
+use wardmesh_model::envelope::Meta;
+use wardmesh_model::inventory::devices::lookup::DeviceClasses;
+use wardmesh_model::sets::Feed;
+use wardmesh_model::vulnerabilities::feeds::Feeds;
+use wardmesh_model::vulnerabilities::risks::RankedAction;
+
+use crate::api::Answer;
 use crate::prelude::*;
 
 /// Values of the API's `since` parameter.
@@ -23,14 +31,13 @@ pub(super) fn reason() -> Field<'static> {
 /// The choice of one site.
 pub(super) fn one_site(page: &Page) -> Html {
     let field = Field::new("site", "Site").value(page.site()).required();
-    let field =
-        if page.sites.items().len() == 1 { field } else { field.placeholder("Choose a site") };
+    let field = if page.sites.data.len() == 1 { field } else { field.placeholder("Choose a site") };
     field.select(page.site_options())
 }
 
 /// The choice of one site or all. A site-scoped visitor cannot act for all.
 pub(super) fn any_site(page: &Page) -> Html {
-    if page.user["sites"].is_array() {
+    if page.user.sites.is_some() {
         return one_site(page);
     }
     Field::new("site", "Site")
@@ -46,7 +53,7 @@ pub(super) fn some_sites(page: &Page) -> Html {
 
 pub(super) fn chosen_sites(page: &Page, is_chosen: impl Fn(&str) -> bool) -> Html {
     html! {
-        @if !page.sites.items().is_empty() {
+        @if !page.sites.data.is_empty() {
             fieldset.choices {
                 legend { "Limit to sites " small { "Leave empty for all sites." } }
                 @for (id, title) in page.site_options() { (Field::new("sites", title).value(id).checkbox(is_chosen(id))) }
@@ -55,33 +62,30 @@ pub(super) fn chosen_sites(page: &Page, is_chosen: impl Fn(&str) -> bool) -> Htm
     }
 }
 
-/// A site or a list of sites, where none means all.
-pub(super) fn scope(page: &Page, sites: &Value) -> String {
-    match sites.as_str() {
-        Some(site) => page.site_title(site).to_owned(),
-        None if sites.items().is_empty() => "All sites".to_owned(),
-        None => page.site_titles(sites),
-    }
+/// The titles of some sites, where none means all.
+pub(super) fn scope(page: &Page, sites: &[impl AsRef<str>]) -> String {
+    if sites.is_empty() { "All sites".to_owned() } else { page.site_titles(sites) }
 }
 
 /// Whether a [`scope`] includes the site in the picker.
-pub(super) fn in_view(page: &Page, sites: &Value) -> bool {
-    let sites = if sites.is_string() { std::slice::from_ref(sites) } else { sites.items() };
-    page.site().is_empty() || sites.is_empty() || sites.iter().any(|site| site == page.site())
+pub(super) fn in_view(page: &Page, sites: &[impl AsRef<str>]) -> bool {
+    page.site().is_empty()
+        || sites.is_empty()
+        || sites.iter().any(|site| site.as_ref() == page.site())
 }
 
 /// Like [`Page::list`], with a filter that the API lacks.
-pub(super) async fn list_where(
+pub(super) async fn list_where<T: DeserializeOwned>(
     page: &Page,
     source: Link,
-    keep: impl Fn(&Value) -> bool,
-) -> Result<Value, Failure> {
+    keep: impl Fn(&T) -> bool,
+) -> Result<List<T>, Failure> {
     let (mut list, mut skipped) = (page.list(source.clone()).await?, 0);
     loop {
-        let length = list.items().len();
-        list["data"] = list.items().iter().filter(|item| keep(item)).cloned().collect();
-        let next = list["page"]["next"].text();
-        if next.is_empty() || !list.items().is_empty() || skipped == SKIPPED_PAGES_MAX {
+        let length = list.data.len();
+        list.data.retain(&keep);
+        let next = list.page.next.text();
+        if next.is_empty() || !list.data.is_empty() || skipped == SKIPPED_PAGES_MAX {
             return Ok(list);
         }
         list = page.take(source.clone().with("cursor", next), length.max(1)).await?;
@@ -91,12 +95,8 @@ pub(super) async fn list_where(
 
 /// The options of a device class select.
 pub(super) async fn classes(page: &Page) -> Result<Vec<(String, String)>, Failure> {
-    let answer = page.get(Link::api("/devices/classes")).await?;
-    Ok(answer["classes"]
-        .items()
-        .iter()
-        .map(|class| (class.plain(), ui::label(class.text())))
-        .collect())
+    let DeviceClasses { classes } = page.get(Link::api("/devices/classes")).await?;
+    Ok(classes.iter().map(|class| (class.clone(), ui::label(class))).collect())
 }
 
 /// Tabs between console paths.
@@ -104,31 +104,30 @@ pub(super) fn tabs(page: &Page, current: &str, views: &[(&str, &'static str)]) -
     ui::tabs("Views", views.iter().map(|&(label, path)| (label, page.link(path), label == current)))
 }
 
-pub(super) fn bullets(page: &Page, texts: &Value) -> Html {
-    html! { @if !texts.items().is_empty() { ul { @for text in texts.items() { li { (ui::advice(page, &ui::sentence(text.text()))) } } } } }
+pub(super) fn bullets(page: &Page, texts: &[String]) -> Html {
+    html! { @if !texts.is_empty() { ul { @for text in texts { li { (ui::advice(page, &ui::sentence(text))) } } } } }
 }
 
 /// A notice with a list. Nothing for an empty one.
-pub(super) fn warnings(page: &Page, title: &str, texts: &Value) -> Html {
-    html! { @if !texts.items().is_empty() { (ui::notice(Tone::Medium, title, bullets(page, texts))) } }
+pub(super) fn warnings(page: &Page, title: &str, texts: &[String]) -> Html {
+    html! { @if !texts.is_empty() { (ui::notice(Tone::Medium, title, bullets(page, texts))) } }
 }
 
 /// Titled lists for one notice. Empty ones are left out.
-pub(super) fn sections(page: &Page, lists: &[(&str, &Value)]) -> Html {
-    html! { @for (title, texts) in lists { @if !texts.items().is_empty() { p.part { strong { (title) } } (bullets(page, texts)) } } }
+pub(super) fn sections(page: &Page, lists: &[(&str, &[String])]) -> Html {
+    html! { @for (title, texts) in lists { @if !texts.is_empty() { p.part { strong { (title) } } (bullets(page, texts)) } } }
 }
 
 /// The coverage of a list of exposures.
 pub(super) async fn coverage(page: &Page, exposures: Link) -> Result<Html, Failure> {
-    Ok(ui::coverage(page, &page.get(exposures.with("limit", 1)).await?["meta"]["coverage"]))
+    let list: List<IgnoredAny> = page.get(exposures.with("limit", 1)).await?;
+    Ok(ui::coverage(page, list.meta.coverage.as_deref()))
 }
 
-/// Whether an answer of `/feeds` counts any advisory or CVE record.
-pub(crate) fn has_advisories(feeds: &Value) -> bool {
-    let mut all = feeds["feeds"].items().iter();
-    all.any(|feed| {
-        matches!(feed["feed"].text(), "csaf" | "nvd" | "osv") && feed["entries"].number() > 0
-    })
+/// Whether the feeds have any advisory or CVE record.
+pub(crate) fn has_advisories(feeds: &Feeds) -> bool {
+    let mut all = feeds.feeds.iter();
+    all.any(|one| matches!(one.feed, Feed::Csaf | Feed::Nvd | Feed::Osv) && one.entries > 0)
 }
 
 pub(super) fn patient_safety(advice: impl maud::ToHtml) -> Html {
@@ -136,8 +135,8 @@ pub(super) fn patient_safety(advice: impl maud::ToHtml) -> Html {
 }
 
 /// The devices that need a remedy of `/risks/actions`.
-pub(super) fn remedy_devices(page: &Page, remedy: &Value) -> Link {
-    page.link("/devices").with("remedy", remedy["key"].text())
+pub(super) fn remedy_devices(page: &Page, remedy: &RankedAction) -> Link {
+    page.link("/devices").with("remedy", &remedy.key)
 }
 
 /// The key of a remedy in words.
@@ -150,10 +149,10 @@ pub(super) fn remedy_name(key: &str) -> String {
 }
 
 /// The devices that need a remedy, such as `12 infusion pumps`.
-pub(crate) fn remedy_units(remedy: &Value) -> String {
-    let count = remedy["devices"].number();
-    let noun = remedy["noun"].or("device");
-    match remedy["listed"].number() == count {
+pub(crate) fn remedy_units(remedy: &RankedAction) -> String {
+    let count = remedy.devices;
+    let noun = remedy.noun.or_text("device");
+    match remedy.listed == count {
         true => ui::plural(count, &format!("listed {noun}")),
         false => ui::plural(count, noun),
     }
@@ -223,7 +222,7 @@ pub(super) fn integer(form: &Form, name: &str) -> Result<Option<u64>, Failure> {
 }
 
 /// Passes an uploaded file to an import route, which detects its format.
-pub(super) async fn import(page: &Page, to: Link, upload: &Upload) -> Result<Value, Failure> {
+pub(super) async fn import(page: &Page, to: Link, upload: &Upload) -> Result<Answer, Failure> {
     if upload.bytes.is_empty() {
         return Err(Failure::invalid("Choose a file that is not empty."));
     }
@@ -237,8 +236,8 @@ pub(super) async fn import(page: &Page, to: Link, upload: &Upload) -> Result<Val
 }
 
 /// Confirms an import. Remarks get a page of their own, because they may not fit in a URL.
-pub(super) fn imported(page: &Page, summary: &str, remarks: &Value) -> Reply {
-    if remarks.items().is_empty() {
+pub(super) fn imported(page: &Page, summary: &str, remarks: &[String]) -> Reply {
+    if remarks.is_empty() {
         return page.done(page.back(), summary);
     }
     page.render(
@@ -264,6 +263,6 @@ pub(super) fn name(form: &Form) -> Result<&str, Failure> {
 }
 
 /// The age of an answer that may have been reused.
-pub(crate) fn computed(page: &Page, list: &Value) -> Html {
-    html! { small { "Computed " (ui::ago(page, &list["meta"]["as_of"])) } }
+pub(crate) fn computed(page: &Page, meta: &Meta) -> Html {
+    html! { small { "Computed " (ui::ago(page, meta.as_of)) } }
 }

@@ -20,6 +20,8 @@ mod verdict;
 
 use std::collections::BTreeMap;
 
+use wardmesh_model::segmentation::policies::PolicyView;
+
 use super::parts;
 use crate::prelude::*;
 
@@ -64,19 +66,19 @@ pub(super) fn routes() -> Router {
 }
 
 async fn list(page: Page) -> Reply {
-    let policies = page.list(Link::api("/policies")).await?;
+    let policies: List<PolicyView> = page.list(Link::api("/policies")).await?;
     let table = Table::new("Policies")
         .columns(&["Policy", "Applies to", "Status", "Changed", "Review by"])
         .empty("No policies yet", "A policy limits the connections of a network or of one kind of device. It is best learned from 14 days of traffic.")
         .paged(&page, &policies)
-        .rows(policies.items(), |one| html! {
+        .rows(&policies.data, |one| html! {
             td {
-                a href=(page.link("/policies").join(one["name"].text())) { (one["name"].text()) }
-                small { (policy::kind(one)) @if let Some(level) = one["level"].as_str() { " · " (level) } " · revision " (one["revision"].number()) }
+                a href=(page.link("/policies").join(&one.name)) { (one.name) }
+                small { (policy::kind(one)) @if let Some(level) = one.level { " · " (level.as_str()) } " · revision " (one.revision) }
             }
             td { (policy::subjects(one)) }
             td { (progress(&page, one)) }
-            td { (ui::ago(&page, &one["at"])) small { (one["by"].text()) } }
+            td { (ui::ago(&page, one.at)) small { (one.by) } }
             td { (policy::review_due(&page, one)) }
         });
     let forms = if page.may("POST", "/policies/{name}/learn") {
@@ -84,7 +86,7 @@ async fn list(page: Page) -> Reply {
     } else {
         html! {}
     };
-    let verdict = if policies.items().is_empty() {
+    let verdict = if policies.data.is_empty() {
         html! {}
     } else {
         verdict::card(&page).await
@@ -103,16 +105,16 @@ pub(super) fn rules(page: &Page, list: &super::lists::List<'_>, actions: Html) -
     )
 }
 
-fn progress(page: &Page, policy: &Value) -> Html {
+fn progress(page: &Page, policy: &PolicyView) -> Html {
     let mut counts = BTreeMap::<&str, u64>::new();
-    for site in policy["sites"].items().iter().filter(|site| parts::in_view(page, &site["site"])) {
-        *counts.entry(site["status"].text()).or_default() += 1;
+    for site in policy::sites_in_view(page, policy) {
+        *counts.entry(site.status.as_str()).or_default() += 1;
     }
     html! {
         @if counts.is_empty() { (ui::badge(Tone::Neutral, "Not simulated")) }
         @for (status, count) in counts { (ui::badge(Tone::of(status), format!("{} at {}", ui::label(status), ui::plural(count, "site")))) " " }
-        @for site in policy["sites"].items().iter().filter(|site| site["coverage"].is_string() && site["site"] == page.site()) { small { (rollout::coverage(page, site)) } }
-        (levels::open_questions(policy["sites"].items().iter().filter(|site| parts::in_view(page, &site["site"]))))
+        @for site in policy.sites.iter().filter(|site| site.coverage.is_some() && site.site.as_str() == page.site()) { small { (rollout::coverage(page, site)) } }
+        (levels::open_questions(policy::sites_in_view(page, policy)))
     }
 }
 

@@ -87,6 +87,6 @@ pub(crate) fn render_with(page: &Page, view: &str, lead: &str, actions: Html, bo
 }
 
 /// The form that adds to a list. It is open while the list is empty.
-pub(crate) fn adder(title: &str, list: &Value, form: Html) -> Html {
-    if list.items().is_empty() { ui::card(title, form) } else { ui::disclosure(title, form) }
+pub(crate) fn adder(title: &str, is_empty: bool, form: Html) -> Html {
+    if is_empty { ui::card(title, form) } else { ui::disclosure(title, form) }
 }

@@ -7,15 +7,16 @@ mod letters;
 pub(crate) mod models;
 mod recalls;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+
+use wardmesh_model::sets::{RemedyKind, Standing};
+use wardmesh_model::vulnerabilities::advisories::AdvisoryRow;
+use wardmesh_model::vulnerabilities::exposures::{EquipmentView, GroupView};
+use wardmesh_model::vulnerabilities::risks::RankedAction;
 
 use super::{lists, parts};
 use crate::figures::Figures;
 use crate::prelude::*;
-
-/// Exposure statuses, most urgent first.
-const STATES: [&str; 7] =
-    ["affected", "likely", "unknown", "mitigated", "accepted", "fixed", "not_affected"];
 
 /// Characters of a source's text in a row of the actions.
 const DETAIL_MAX: usize = 160;
@@ -45,10 +46,17 @@ const VIEWS: [(&str, &str); 4] = [
 ];
 
 pub(super) fn exposures(page: &Page, list: &lists::List<'_>, actions: Html) -> Reply {
-    page.render(Heading::new("Vulnerabilities").actions(actions), html! {
-        (parts::tabs(page, "Exposures", &VIEWS))
-        (list.bar()) (list.tools("")) (ui::coverage(page, &list.answer["meta"]["coverage"])) (list.table(None))
-    })
+    page.render(
+        Heading::new("Vulnerabilities").actions(actions),
+        html! {
+            (parts::tabs(page, "Exposures", &VIEWS))
+            (list.bar()) (list.tools("")) (list_coverage(page, list)) (list.table(None))
+        },
+    )
+}
+
+fn list_coverage(page: &Page, list: &lists::List<'_>) -> Html {
+    ui::coverage(page, list.meta().and_then(|meta| meta.coverage.as_deref()))
 }
 
 fn render(page: &Page, view: &str, lead: &str, body: Html) -> Reply {
@@ -59,49 +67,51 @@ fn render(page: &Page, view: &str, lead: &str, body: Html) -> Reply {
     )
 }
 
-fn exploited(advisory: &Value) -> Html {
-    html! { @if !advisory["known_exploited"].items().is_empty() { (ui::badge(Tone::Critical, "Known exploited")) } }
+fn exploited(advisory: &AdvisoryRow) -> Html {
+    html! { @if !advisory.known_exploited.is_empty() { (ui::badge(Tone::Critical, "Known exploited")) } }
 }
 
-fn cvss(advisory: &Value) -> Html {
-    let severity = advisory["severity"].text();
-    html! { @if ui::is_letter(advisory) { (ui::badge(Tone::of(severity), format!("{}, by the vendor", ui::label(severity)))) }
-    @else if let Some(score) = advisory["cvss"].as_f64() { (ui::badge(Tone::of(severity), format!("CVSS {score:.1} {severity}"))) } }
+fn cvss(advisory: &AdvisoryRow) -> Html {
+    let severity = advisory.publication.severity.map_or("", |level| level.as_str());
+    html! { @if ui::is_letter(&advisory.id) { (ui::badge(Tone::of(severity), format!("{}, by the vendor", ui::label(severity)))) }
+    @else if let Some(score) = advisory.publication.cvss { (ui::badge(Tone::of(severity), format!("CVSS {score:.1} {severity}"))) } }
 }
 
-fn advisory_cell(page: &Page, id: &str, advisory: &Value) -> Html {
-    html! { td.wide { a href=(page.link("/vulnerabilities").join(id)) { (id) } " " (exploited(advisory)) small { (advisory["title"].text()) } } }
+fn advisory_cell(page: &Page, advisory: &AdvisoryRow) -> Html {
+    html! { td.wide { a href=(page.link("/vulnerabilities").join(&advisory.id)) { (advisory.id) } " " (exploited(advisory)) small { (advisory.title) } } }
 }
 
 /// A row that stands for all CVEs of one software, with the most urgent of them.
-pub(super) fn software_cell(page: &Page, row: &Value) -> Html {
-    let (group, id) = (&row["group"], row["advisory"].text());
+pub(super) fn software_cell(page: &Page, group: &GroupView, most_urgent: &str) -> Html {
     html! {
         td.wide {
-            a href=(page.link("/vulnerabilities").with("software", group["software"].text())) { (group["software"].text()) }
-            @if group["known_exploited"].number() > 0 { " " (ui::badge(Tone::Critical, "Known exploited")) }
-            small { (ui::cve_counts(group)) ". Most urgent: " a href=(page.link("/vulnerabilities").join(id)) { (id) } }
+            a href=(page.link("/vulnerabilities").with("software", &group.software)) { (group.software) }
+            @if group.known_exploited > 0 { " " (ui::badge(Tone::Critical, "Known exploited")) }
+            small { (ui::cve_counts(group)) ". Most urgent: " a href=(page.link("/vulnerabilities").join(most_urgent)) { (most_urgent) } }
         }
     }
 }
 
 /// The name of a device or of listed equipment that no sensor has seen, and where to find it.
-fn equipment_cells(page: &Page, unit: &Value) -> Html {
+fn equipment_cells(page: &Page, unit: &EquipmentView) -> Html {
+    let (asset_tag, serial, ip) = (unit.asset_tag.text(), unit.serial.text(), unit.ip.text());
+    let name = ui::first_name(&[&unit.name, asset_tag, serial, ip, unit.mac.text(), &unit.device]);
     html! {
         td {
-            (ui::device_link(unit)) @if !unit["seen"].flag() { small { "Not seen on the network" } }
-            small { (unit["asset_tag"].text()) " " (unit["serial"].or(unit["ip"].text())) }
+            (ui::device_link(Some(&unit.device), name)) @if !unit.seen { small { "Not seen on the network" } }
+            small { (asset_tag) " " (serial.or_text(ip)) }
         }
-        td { (page.site_titles(&unit["sites"])) small { (unit["location"].text()) } }
+        td { (page.site_titles(&unit.sites)) small { (unit.location.text()) } }
     }
 }
 
 /// Badges with the count of each status, which lead to those devices.
-fn counts(states: &Value, devices: &Link) -> Html {
-    let counts = STATES.map(|state| (state, states[state].number()));
+fn counts(states: &BTreeMap<String, u32>, devices: &Link) -> Html {
     ui::or_dash(html! {
-        @for (state, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
-            a.badge.count.(Tone::of(state)) href=(devices.clone().with("filter", super::lists::term("state", state))) { b { (ui::number(count)) } " " (state.replace('_', " ")) } " "
+        @for state in Standing::ALL.map(Standing::as_str) {
+            @if let Some(count @ 1..) = states.get(state).copied() {
+                a.badge.count.(Tone::of(state)) href=(devices.clone().with("filter", lists::term("state", state))) { b { (ui::number(count)) } " " (state.replace('_', " ")) } " "
+            }
         }
     })
 }
@@ -130,9 +140,8 @@ async fn remedies(page: Page) -> Reply {
         .forward(Link::api("/risks/actions"), &["site"])
         .with("sort", "urgency")
         .with("findings", false);
-    let remedies = page.list(source.clone()).await?;
-    let most =
-        remedies.items().iter().map(|one| one["reduction"].number()).max().unwrap_or_default();
+    let remedies: List<RankedAction> = page.list(source.clone()).await?;
+    let most = remedies.data.iter().map(|one| one.reduction).max().unwrap_or_default();
     let may_assign = page.may("POST", "/work-items");
     let table = Table::new("Actions")
         .columns(&["Action", "Act", "Advisories"])
@@ -141,22 +150,22 @@ async fn remedies(page: Page) -> Reply {
         .empty("No actions to suggest", "Actions appear when devices have exposures or insecure services.")
         .export(&source)
         .paged(&page, &remedies)
-        .rows(remedies.items(), |remedy| html! {
-            @let examples: BTreeSet<_> = remedy["examples"].items().iter().map(Json::text).collect();
+        .rows(&remedies.data, |remedy| html! {
+            @let examples: BTreeSet<_> = remedy.examples.iter().map(String::as_str).collect();
             td.wide {
-                a href=(parts::remedy_devices(&page, remedy)) { (ui::remedy_title(remedy)) } @if let Some(detail) = remedy["detail"].as_str() { small { (ui::sentence(&abridged(detail))) } }
-                @if !remedy["stays_open"].items().is_empty() { small { "For the vulnerabilities that stay open, " a href=(page.link("/segmentation")) { "restrict access" } " and ask the vendor." } }
+                a href=(parts::remedy_devices(&page, remedy)) { (ui::with_dates(&remedy.display_title)) } @if let Some(detail) = &remedy.detail { small { (ui::sentence(&abridged(detail))) } }
+                @if !remedy.stays_open.is_empty() { small { "For the vulnerabilities that stay open, " a href=(page.link("/segmentation")) { "restrict access" } " and ask the vendor." } }
                 small.one-line { "For example " (Vec::from_iter(examples).join(", ")) }
-                @if remedy["kind"] == "replace" { small { a href=(page.link("/segmentation")) { "Isolate them with a policy" } } } }
-            td { (ui::urgency(remedy)) }
-            td { (ui::or_dash(html! { @for id in remedy["advisories"].items() { a.nowrap href=(page.link("/vulnerabilities").join(id.text())) { (id.text()) } " " } })) }
+                @if remedy.kind == RemedyKind::Replace { small { a href=(page.link("/segmentation")) { "Isolate them with a policy" } } } }
+            td { (ui::urgency(remedy.urgency, remedy.act_within_days)) }
+            td { (ui::or_dash(html! { @for id in &remedy.advisories { a.nowrap href=(page.link("/vulnerabilities").join(id)) { (id) } " " } })) }
             td.num { (parts::remedy_units(remedy)) }
-            td.num { (ui::number(remedy["max_risk"].number())) }
-            td.num { (ui::number(remedy["reduction"].number())) (chart::meter(remedy["reduction"].number(), most, Tone::Good)) }
+            td.num { (ui::number(remedy.max_risk)) }
+            td.num { (ui::number(remedy.reduction)) (chart::meter(remedy.reduction, most, Tone::Good)) }
             td {
-                @for item in remedy["work"].items() { (super::work::brief(&page, item)) }
-                @if remedy["work"].items().is_empty() {
-                    (ui::or_dash(html! { @if may_assign { a.button.small href=(page.link("/work-items/new").with("remedy", remedy["key"].text())) { "Create work item" } } }))
+                @for item in &remedy.work { (super::work::brief(&page, item)) }
+                @if remedy.work.is_empty() {
+                    (ui::or_dash(html! { @if may_assign { a.button.small href=(page.link("/work-items/new").with("remedy", &remedy.key)) { "Create work item" } } }))
                 }
             }
         });
@@ -167,7 +176,7 @@ async fn remedies(page: Page) -> Reply {
             (stat("exploited", Tone::Critical)) (stat("vulnerable_life_support", Tone::Critical))
             (stat("vulnerable", Tone::High)) (stat("unchecked", Tone::Medium))
         }
-        (ui::coverage(&page, &remedies["meta"]["coverage"])) (table)
+        (ui::coverage(&page, remedies.meta.coverage.as_deref())) (table)
     };
     render(
         &page,
@@ -179,9 +188,9 @@ async fn remedies(page: Page) -> Reply {
 
 async fn library(page: Page) -> Reply {
     let source = page.forward(Link::api("/advisories"), &["q"]);
-    let advisories = page.list(source.clone()).await?;
+    let advisories: List<AdvisoryRow> = page.list(source.clone()).await?;
     let query = page.query("q").trim();
-    let coverage = match advisories.items().is_empty() && query.to_uppercase().starts_with("CVE-") {
+    let coverage = match advisories.data.is_empty() && query.to_uppercase().starts_with("CVE-") {
         true => parts::coverage(&page, Link::api("/exposures").with("advisory", query)).await?,
         false => Html::default(),
     };
@@ -191,12 +200,12 @@ async fn library(page: Page) -> Reply {
         .empty("No advisory found", html! { "Only " a href="/console/admin/feeds" { "imported advisories" } " are searched." })
         .export(&source)
         .paged(&page, &advisories)
-        .rows(advisories.items(), |advisory| html! {
-            (advisory_cell(&page, advisory["id"].text(), advisory))
+        .rows(&advisories.data, |advisory| html! {
+            (advisory_cell(&page, advisory))
             td { (ui::or_dash(cvss(advisory))) }
-            td { (advisory["publisher"].text()) }
-            td { (ui::date(&advisory["released_at"])) }
-            td.num { (advisory["cves"].items().len()) }
+            td { (advisory.publication.publisher.text()) }
+            td { (ui::day(advisory.publication.released_at)) }
+            td.num { (advisory.cves.len()) }
         });
     let search = Field::new("q", "Advisory, CVE or product").value(page.query("q")).input("search");
     render(

@@ -1,5 +1,11 @@
 //! Work items, a person's own work, accepted risks and the way to the activity list.
 
+use wardmesh_model::sets::Topic;
+use wardmesh_model::work::items::{
+    AcceptanceScope, AcceptanceView, ActionWork, WorkKind, WorkStatus, WorkView,
+};
+use wardmesh_model::work::views::WorkSink;
+
 use super::lists::{List, Part, WORK_ITEMS};
 use super::parts;
 use super::work::owners::Owners;
@@ -50,39 +56,43 @@ pub(super) fn render(page: &Page, view: &str, body: Html) -> Reply {
     )
 }
 
-pub(super) fn link(page: &Page, item: &Value) -> Html {
-    html! { a href=(page.link("/work-items").join(item["id"].number())) { (item["title"].text()) } }
+pub(super) fn link(page: &Page, item: &WorkView) -> Html {
+    html! { a href=(page.link("/work-items").join(item.id)) { (item.title) } }
 }
 
-fn progress(item: &Value) -> Html {
-    let (done, total) = (item["done"].number(), item["total"].number());
-    html! { @if total > 0 { b { (ui::number(done)) " of " (ui::number(total)) " done" } (chart::meter(done, total, Tone::Good)) } @else { (ui::or_dash("")) } }
+fn progress(item: &WorkView) -> Html {
+    let (done, total) = (item.done, item.total);
+    html! { @if total > 0 { b { (ui::number(done)) " of " (ui::number(total)) " done" } (chart::meter(done as u64, total as u64, Tone::Good)) } @else { (ui::or_dash("")) } }
+}
+
+fn owner(owner: Option<&str>, name: Option<&str>) -> Html {
+    html! { @if owner.is_some() { (owners::shown(owner, name)) } @else { "Unassigned" } }
 }
 
 /// An action's work item with its owner, due date and progress.
-pub(super) fn brief(page: &Page, item: &Value) -> Html {
+pub(super) fn brief(page: &Page, item: &ActionWork) -> Html {
     html! {
-        a.nowrap href=(page.link("/work-items").join(item["id"].number())) { "Work " (item["id"].number()) }
-        @if item["status"] != "open" { " " (ui::status(item["status"].text())) }
-        small { @if item["owner"].is_string() { (owners::shown(item, "owner")) } @else { "Unassigned" } " · due " (ui::date(&item["due"])) }
-        small.nowrap { (ui::number(item["done"].number())) " of " (ui::number(item["total"].number())) " done" }
+        a.nowrap href=(page.link("/work-items").join(item.id)) { "Work " (item.id) }
+        @if item.status != WorkStatus::Open { " " (ui::status(item.status.as_str())) }
+        small { (owner(item.owner.as_deref(), item.owner_name.as_deref())) " · due " (ui::day(item.due)) }
+        small.nowrap { (ui::number(item.done)) " of " (ui::number(item.total)) " done" }
     }
 }
 
 /// The same word as on the page of its action, advisory or finding.
-fn urgency(item: &Value) -> Html {
-    match item["kind"].text() {
-        "finding" | "recall" => ui::status(item["severity"].text()),
-        _ => ui::urgency_badge(item),
+fn urgency(item: &WorkView) -> Html {
+    match item.kind {
+        WorkKind::Finding | WorkKind::Recall => ui::status(item.severity.as_str()),
+        _ => ui::urgency_badge(item.urgency),
     }
 }
 
-pub(super) fn table(page: &Page, table: Table, items: &Value) -> Html {
-    table.columns(&["Work", "Urgency", "Owner", "Due", "Progress"]).rows(items.items(), |item| html! {
-        td.wide { (link(page, item)) small { "Work " (item["id"].number()) " · " (parts::scope(page, &item["sites"])) @for one in item["tickets"].items() { " · " (one["number"].or("Ticket")) ": " (one["summary"].text()) } @if item["tickets"].items().is_empty() { @if let Some(ticket) = item["ticket"].as_str() { " · " (ticket) } } } }
+pub(super) fn table(page: &Page, table: Table, items: &[WorkView]) -> Html {
+    table.columns(&["Work", "Urgency", "Owner", "Due", "Progress"]).rows(items, |item| html! {
+        td.wide { (link(page, item)) small { "Work " (item.id) " · " (parts::scope(page, &item.sites)) @for one in &item.tickets { " · " (one.number.or_text("Ticket")) ": " (one.summary) } @if item.tickets.is_empty() { @if let Some(ticket) = &item.ticket { " · " (ticket) } } } }
         td { (ui::or_dash(urgency(item))) }
-        td { @if item["owner"].is_string() { (owners::shown(item, "owner")) } @else { "Unassigned" } }
-        td.nowrap { (ui::date(&item["due"])) @if item["status"] != "open" { small { (ui::status(item["status"].text())) } } }
+        td { (owner(item.owner.as_deref(), item.owner_name.as_deref())) }
+        td.nowrap { (ui::day(item.due)) @if item.status != WorkStatus::Open { small { (ui::status(item.status.as_str())) } } }
         td.gauge { (progress(item)) }
     })
 }
@@ -118,9 +128,9 @@ async fn mine(page: Page) -> Reply {
         "My work",
         html! {
             (page.filters(&["owner"], choice))
-            (ui::card("Work items", table(&page, Table::new("Work items").empty("No open work under this name", none), &items)))
-            (ui::card_with("Findings", html! { a href=(queue) { "Open in the queue" } }, super::detection::findings::brief(&page, "Assigned findings", "No pending finding is assigned to this name", &findings)))
-            @if !unowned.items().is_empty() { (ui::card("Work without an owner", table(&page, Table::new("Work without an owner"), &unowned))) }
+            (ui::card("Work items", table(&page, Table::new("Work items").empty("No open work under this name", none), &items.data)))
+            (ui::card_with("Findings", html! { a href=(queue) { "Open in the queue" } }, super::detection::findings::brief(&page, "Assigned findings", "No pending finding is assigned to this name", &findings.data)))
+            @if !unowned.data.is_empty() { (ui::card("Work without an owner", table(&page, Table::new("Work without an owner"), &unowned.data))) }
         },
     )
 }
@@ -143,9 +153,9 @@ async fn all(page: Page) -> Reply {
     }
     let source = filter.selection(Link::api("/work-items"));
     let items = page.list(source.clone()).await?;
-    let sinks = page.optional(Link::api("/views/sinks")).await?;
-    let mut topics = sinks.items().iter().flat_map(|sink| sink["topics"].items());
-    let is_announced = topics.any(|topic| topic == "work" || topic == "assignments");
+    let sinks: Vec<WorkSink> = page.items(Link::api("/views/sinks")).await?;
+    let mut topics = sinks.iter().flat_map(|sink| &sink.topics);
+    let is_announced = topics.any(|topic| matches!(topic, Topic::Work | Topic::Assignments));
     let figures = Figures::today(&page).await?;
     let list = Table::new("Work items")
         .empty("No work item matches", advice(&page))
@@ -158,9 +168,9 @@ async fn all(page: Page) -> Reply {
             div.stats {
                 (figures.stat(&page, "overdue_work", Tone::High, figures.change(&page, "overdue_work")))
                 (figures.stat(&page, "vulnerable", Tone::High, figures.unchecked_or_change(&page, "vulnerable")))
-                @if figures.get("days_to_remediate")["value"].is_number() { (figures.stat(&page, "days_to_remediate", Tone::Neutral, "")) }
+                @if figures.has_value("days_to_remediate") { (figures.stat(&page, "days_to_remediate", Tone::Neutral, "")) }
             }
-            (filter.bar()) (filter.correction()) (table(&page, list, &items))
+            (filter.bar()) (filter.correction()) (table(&page, list, &items.data))
             @if !is_announced { p { (ui::gap(Link::console("/setup"), "Nobody is told of new or overdue work")) } }
         },
     )
@@ -173,22 +183,23 @@ async fn end_acceptance(page: Page, Path(id): Path<String>, _: Form) -> Reply {
 
 async fn acceptances(page: Page) -> Reply {
     let source = page.forward(Link::api("/acceptances"), &["site", "within"]);
-    let rows = page.list(source.clone()).await?;
+    let rows = page.list::<AcceptanceView>(source.clone()).await?;
     let table = Table::new("Accepted risks")
         .columns(&["Expires", "Advisory", "Device", "Decision", "Reason"])
         .empty("No decision matches", "A risk is accepted or mitigated on its advisory's page. Decisions without an expiry are listed under “At any time”.")
         .export(&source)
         .paged(&page, &rows)
-        .rows(rows.items(), |row| html! {
-            td.nowrap { @if row["until"].is_null() { "Never" } @else { (ui::date(&row["until"])) } @if row["expired"].flag() { small { (ui::status("expired")) } } }
-            td { (parts::decided_about(&page, row["advisory"].text())) }
-            td { (ui::device_link(row)) small { @if row["scope"] == "model" { "Whole model · " } (parts::scope(&page, &row["sites"])) } }
-            td { (ui::label(row["state"].text())) small { (row["by"].text()) " · " (ui::ago(&page, &row["at"])) } }
+        .rows(&rows.data, |row| html! {
+            td.nowrap { @if row.until.is_none() { "Never" } @else { (ui::day(row.until)) } @if row.expired { small { (ui::status("expired")) } } }
+            td { (parts::decided_about(&page, &row.advisory)) }
+            @let id = row.device.map_or_else(|| row.id.clone(), |device| device.to_string());
+            td { (ui::device_link(Some(&id), ui::first_name(&[&row.name, &id]))) small { @if row.scope == AcceptanceScope::Model { "Whole model · " } (parts::scope(&page, &row.sites)) } }
+            td { (ui::label(row.state.as_str())) small { (row.by) " · " (ui::ago(&page, row.at)) } }
             td.anywhere {
-                (row["reason"].text())
-                @if !row["expired"].flag() && page.may("DELETE", "/acceptances/{id}") {
-                    @let end = Link::console("/work-items/acceptances").join(row["id"].text()).join("end");
-                    (parts::action(&page, end, "End now", &format!("End this decision? The exposures of {} are then open again.", row["name"].text())))
+                (row.reason)
+                @if !row.expired && page.may("DELETE", "/acceptances/{id}") {
+                    @let end = Link::console("/work-items/acceptances").join(&row.id).join("end");
+                    (parts::action(&page, end, "End now", &format!("End this decision? The exposures of {} are then open again.", row.name)))
                 }
             }
         });

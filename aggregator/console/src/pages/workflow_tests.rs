@@ -1,6 +1,7 @@
 //! The workflow screens against a scripted API.
 
 use crate::prelude::*;
+use crate::testing::described::completed;
 use crate::testing::{FakeApi, MARKUP};
 
 /// Console paths and the API resource that each shows.
@@ -23,24 +24,31 @@ const VIEWS: &[(&str, &str)] = &[
 
 /// An answer that reads as one resource or as a list, with markup in its texts.
 fn answering(resource: &str) -> FakeApi {
-    let texts = [
-        "id",
-        "name",
-        "title",
-        "subject",
-        "reason",
-        "action",
-        "by",
-        "from",
-        "to",
-        "vendor",
-        "site",
-        "display_title",
-    ];
-    let mut one: Value = texts.into_iter().map(|name| (name, MARKUP)).collect();
-    one["status"] = "open".into();
+    let texts: &[&str] = match resource {
+        "events/e" => &["id", "site"],
+        "flows/matrix" => &["from", "to"],
+        _ => &[
+            "name",
+            "display_name",
+            "title",
+            "display_title",
+            "subject",
+            "reason",
+            "action",
+            "by",
+            "vendor",
+            "product",
+        ],
+    };
+    let mut one: Value = texts.iter().map(|name| (*name, MARKUP)).collect();
     if resource == "lists/findings" {
-        one = json!({ "finding": one, "summary": { "columns": [{ "name": "title" }] } });
+        let finding: Value = completed("Finding", one);
+        one = json!({ "finding": finding, "summary": { "columns": [{ "name": "title" }] } });
+    }
+    if resource == "devices" {
+        // The page asks for this shape with `expand=detail`.
+        one["seen"] = true.into();
+        one = completed("DeviceDetail", one);
     }
     one["data"] = json!([one]);
     FakeApi::new()
@@ -120,14 +128,23 @@ async fn input_that_the_api_would_misread_is_refused() {
 
 #[tokio::test]
 async fn an_edit_applies_to_the_revision_on_the_screen() {
-    let policy = json!({ "definition": { "default": "deny", "entries": [{ "peer": "a" }, { "peer": "b" }] } });
+    let definition = |peers: &[&str]| {
+        let entries = peers.iter().map(|peer| json!({
+            "action": "allow", "direction": "outbound", "peer": peer, "protocol": "tcp", "ports": "104",
+            "family": null, "review": null, "support": null,
+        }));
+        json!({
+            "class": "pacs", "vendor": null, "model": null, "draft": true, "default": "deny",
+            "entries": Vec::from_iter(entries), "infer": {}, "bindings": { "north": { "role:b": ["10.0.0.1"] } },
+        })
+    };
+    let policy = json!({ "definition": definition(&["role:a", "role:b"]) });
     let api =
         FakeApi::new().on("GET /policies/p?revision=4", policy).on("PUT /policies/p", json!({}));
     api.post("/console/policies/p/edit/remove", &fields("revision=4&rule=0")).await;
-    let definition = json!({ "default": "deny", "entries": [{ "peer": "b" }] });
     assert_eq!(
         api.sent("PUT /policies/p"),
-        json!({ "definition": definition, "expected_revision": 4, "reason": "" })
+        json!({ "definition": definition(&["role:b"]), "expected_revision": 4, "reason": "" })
     );
 }
 
@@ -229,7 +246,7 @@ async fn a_hunt_passes_its_file_on_and_lists_skipped_entries() {
     );
     api.upload("/console/hunts", &fields("expires=7d"), "203.0.113.7").await.assert_escaped();
     let sent = api.sent("POST /hunts");
-    assert_eq!((sent["file"].text(), sent["watch"].flag()), ("203.0.113.7", true));
+    assert_eq!((sent["file"].as_str(), sent["watch"].as_bool()), (Some("203.0.113.7"), Some(true)));
 }
 
 #[tokio::test]
@@ -294,7 +311,7 @@ async fn every_traffic_page_takes_the_same_period() {
         ("devices/x?tab=peers&", "flows"),
         ("work-items/changes?", "activity"),
     ] {
-        let api = FakeApi::new();
+        let api = FakeApi::new().on("GET /devices/x", json!({ "id": "x", "seen": true }));
         api.get(&format!("/console/{path}start=2026-03-01&end=2026-03-02"))
             .await
             .assert_has("value=\"2026-03-01\"");

@@ -63,7 +63,7 @@ const TOPICS: [Topic; 7] = [
         evidence: |all| {
             format!(
                 "{} known to run an unsupported operating system.",
-                ui::plural(all.inventory["end_of_life"].number(), "device")
+                ui::plural(all.inventory.end_of_life, "device")
             )
         },
         not_shown: "antivirus software and local settings",
@@ -75,7 +75,7 @@ const TOPICS: [Topic; 7] = [
         evidence: |all| {
             format!(
                 "{} of cleartext passwords, legacy protocols or unencrypted clinical data on the internet.",
-                ui::plural(all.counts.unencrypted["total"].number(), "unresolved finding")
+                ui::plural(all.counts.unencrypted.total, "unresolved finding")
             )
         },
         not_shown: "encryption at rest, or of clinical traffic within a site",
@@ -102,7 +102,7 @@ const TOPICS: [Topic; 7] = [
             format!(
                 "{} unresolved and {} resolved.",
                 ui::plural(all.counts.unresolved(), "finding"),
-                ui::number(all.counts.resolved["total"].number())
+                ui::number(all.counts.resolved.total)
             )
         },
         not_shown: "response plans and staff training",

@@ -1,5 +1,9 @@
 //! The first page of the report: headline numbers, their limits, priorities and the trend.
 
+use wardmesh_common::id::SiteId;
+use wardmesh_model::sets::FeedState;
+use wardmesh_model::sets::{Feed, Severity};
+
 use super::evidence::{Evidence, facet_count};
 use crate::prelude::*;
 
@@ -15,7 +19,7 @@ pub(super) fn summary(evidence: &Evidence) -> Html {
             None,
         )
     };
-    let (limits, actions) = (limits(evidence), evidence.actions.items());
+    let (limits, actions) = (limits(evidence), &evidence.actions);
     html! {
         div.stats {
             (stat("medical_devices", &format!("of {}", ui::plural(evidence.devices(), "device")), Tone::Neutral))
@@ -32,7 +36,7 @@ pub(super) fn summary(evidence: &Evidence) -> Html {
             h3 { "What to do next" }
             ol.priorities {
                 @for action in actions {
-                    li { span { (ui::remedy_title(action)) } small { (crate::pages::remedy_units(action)) } }
+                    li { span { (ui::with_dates(action.display_title.or_text(&action.title))) } small { (crate::pages::remedy_units(action)) } }
                 }
             }
         }
@@ -44,21 +48,17 @@ pub(super) fn summary(evidence: &Evidence) -> Html {
 
 /// What comes before routine work, in the overview's order.
 fn first_things(evidence: &Evidence) -> Html {
-    let severe = evidence
-        .findings
-        .items()
-        .iter()
-        .filter(|one| matches!(one["severity"].text(), "critical" | "high"));
+    let severe = evidence.findings.iter().filter(|one| one.severity >= Severity::High);
     // The titles of findings and work may name other sites.
-    let is_own = |sites: &Value| evidence.site.is_empty() || sites.items().len() == 1;
+    let is_own = |sites: &[SiteId]| evidence.site.is_empty() || sites.len() == 1;
     let items = html! {
-        @for one in severe.filter(|one| is_own(&one["sites"])).take(3) { li { span { (crate::pages::finding_title(one)) } small { (ui::label(one["severity"].text())) } } }
-        @for one in evidence.overdue.items() {
+        @for one in severe.filter(|one| is_own(&one.sites)).take(3) { li { span { (one.display_title) } small { (ui::label(one.severity.as_str())) } } }
+        @for one in &evidence.overdue {
             li {
-                span { "Overdue: " @if is_own(&one["sites"]) { (one["title"].text()) } @else { "work item " (one["id"].number()) } }
+                span { "Overdue: " @if is_own(&one.sites) { (one.title) } @else { "work item " (one.id) } }
                 small {
-                    @if is_own(&one["sites"]) { (one["owner_name"].or(one["owner"].or("Unassigned"))) " · " }
-                    "Due " (ui::date(&one["due"]))
+                    @if is_own(&one.sites) { (one.owner_name.or_text(one.owner.or_text("Unassigned"))) " · " }
+                    "Due " (ui::day(one.due))
                 }
             }
         }
@@ -108,7 +108,7 @@ fn limits(evidence: &Evidence) -> Vec<String> {
         (evidence.figures.value("unchecked") > 0, evidence.checked()),
         (
             evidence.figures.value("unchecked") == 0
-                && evidence.coverage()["checked"] != evidence.coverage()["devices"],
+                && evidence.coverage.as_ref().is_some_and(|all| all.checked != all.devices),
             "Some equipment that is not medical was not fully checked.".to_owned(),
         ),
         (
@@ -120,24 +120,26 @@ fn limits(evidence: &Evidence) -> Vec<String> {
             format!("No traffic is seen from {}.", ui::plural(blind_spots, "configured network")),
         ),
         (
-            evidence.sites["meta"]["consistency"] == "local",
+            evidence.is_unconfirmed,
             "Wardmesh's servers could not confirm this data, so it may be outdated.".to_owned(),
         ),
     ];
-    let feeds = evidence.feeds["feeds"].items().iter().filter_map(|feed| {
-        let name = match (feed["feed"].text(), feed["state"].text()) {
-            (_, "current") | ("osv" | "recalls", "missing") => return None,
-            ("csaf", _) => "Vulnerability advisories",
-            ("kev", _) => "Records of known exploitation (KEV)",
-            ("epss", _) => "Forecasts of exploitation (EPSS)",
-            ("nvd", _) => "CVE records (NVD)",
-            ("osv", _) => "Records of vulnerable packages (OSV)",
-            _ => "Recalls",
+    let feeds = evidence.feeds.feeds.iter().filter_map(|feed| {
+        let state = match (feed.feed, feed.state) {
+            (_, FeedState::Current) | (Feed::Osv | Feed::Recalls, FeedState::Missing) => {
+                return None;
+            }
+            (_, FeedState::Missing) => "not loaded",
+            (_, FeedState::Partial) => "only partly loaded",
+            (_, FeedState::Stale) => "out of date",
         };
-        let state = match feed["state"].text() {
-            "missing" => "not loaded",
-            "partial" => "only partly loaded",
-            _ => "out of date",
+        let name = match feed.feed {
+            Feed::Csaf => "Vulnerability advisories",
+            Feed::Kev => "Records of known exploitation (KEV)",
+            Feed::Epss => "Forecasts of exploitation (EPSS)",
+            Feed::Nvd => "CVE records (NVD)",
+            Feed::Osv => "Records of vulnerable packages (OSV)",
+            Feed::Recalls => "Recalls",
         };
         Some(format!("{name} are {state}."))
     });

@@ -1,6 +1,9 @@
 //! Cards, badges, notices and other small blocks.
 
 use maud::ToHtml;
+use wardmesh_model::detection::findings::FindingHost;
+use wardmesh_model::inventory::device_row::{Assessment, RiskView};
+use wardmesh_model::sets::RiskLevel;
 
 use crate::prelude::*;
 
@@ -62,20 +65,20 @@ pub(crate) fn status(word: &str) -> Html {
 }
 
 /// A device's risk score and level. A low score of an unchecked device is no all-clear.
-pub(crate) fn risk(risk: &Value) -> Html {
-    let Some(level) = risk["level"].as_str() else { return ui::or_dash("") };
-    let (score, reason) = (risk["score"].number(), ui::sentence(risk["assessment_reason"].text()));
+pub(crate) fn risk(risk: &RiskView) -> Html {
+    let (score, level) = (risk.score, risk.level.as_str());
+    let reason = ui::sentence(risk.assessment_reason.text());
     let rated = badge(Tone::of(level), html! { b { (score) } " " (ui::label(level)) });
     let mark = |words: &str| html! { " " span.gap.check-mark title=(format!("{words}. {reason}").trim_end()) { span { (words) } } };
     html! {
-        @match risk["assessment"].text() {
-            "not_checked" if matches!(level, "none" | "low") => {
+        @match risk.assessment {
+            Assessment::NotChecked if risk.level <= RiskLevel::Low => {
                 span.badge.neutral title=(reason) { "Not checked" }
                 @if score > 0 { " " small.inline { "at least " (score) } }
             }
-            "not_checked" => { (rated) (mark("Not checked")) }
-            "partly_checked" => { (rated) (mark("Partly checked")) }
-            _ => (rated),
+            Assessment::NotChecked => { (rated) (mark("Not checked")) }
+            Assessment::PartlyChecked => { (rated) (mark("Partly checked")) }
+            Assessment::Checked => (rated),
         }
     }
 }
@@ -136,8 +139,15 @@ pub(crate) fn code(text: &str) -> Html {
     html! { div.code { pre tabindex="0" { (text) } button.small type="button" data-copy { "Copy" } } }
 }
 
-/// A link to a device, from a device row or from a host with a `device` member. Plain text if it has no id.
-pub(crate) fn device_link(device: &Value) -> Html {
-    let (id, name) = (device["device"].or(device["id"].text()), ui::device_name(device));
+/// A link to a device or to listed equipment. Plain text if it has no id.
+pub(crate) fn device_link(id: Option<impl ToString>, name: &str) -> Html {
+    link_to_device(&id.map_or_default(|id| id.to_string()), name)
+}
+
+fn link_to_device(id: &str, name: &str) -> Html {
     html! { @if id.is_empty() { (name) } @else { a href=(Link::console("/devices").join(id)) { (name) } } }
+}
+
+pub(crate) fn host_link(host: &FindingHost) -> Html {
+    device_link(host.device, &ui::host_name(host))
 }

@@ -1,6 +1,7 @@
 //! Tables with paging and export.
 
 use maud::ToHtml;
+use wardmesh_model::envelope::Meta;
 
 use crate::prelude::*;
 
@@ -48,13 +49,18 @@ impl Table {
     }
 
     /// Adds paging links for an answer of [`Page::list`], and its periods without data.
-    pub(crate) fn paged(self, page: &Page, list: &Value) -> Self {
-        let (is_later, next) = (!page.query("cursor").is_empty(), list["page"]["next"].as_str());
+    pub(crate) fn paged<T>(self, page: &Page, list: &List<T>) -> Self {
+        self.continued(page, list.page.next.as_deref(), &list.meta)
+    }
+
+    /// [`Self::paged`] from the parts of an answer.
+    pub(crate) fn continued(self, page: &Page, next: Option<&str>, meta: &Meta) -> Self {
+        let is_later = !page.query("cursor").is_empty();
         let pager = (is_later || next.is_some()).then(|| html! {
             @if is_later { a.button.small href=(page.here()) { "First page" } }
             @if let Some(next) = next { a.button.small rel="next" href=(page.here().with("cursor", next)) { "Next page" } }
         });
-        Self { pager, without_data: ui::without_data(page, &list["meta"]["without_data"]), ..self }
+        Self { pager, without_data: ui::without_data(page, &meta.without_data), ..self }
     }
 
     /// Renders the table. `cells` returns the `td` elements of one row.

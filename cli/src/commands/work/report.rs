@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::NamedTempFile;
 use wardmesh_common::id::SiteId;
-use wardmesh_console::{ReportScope, posture_report};
+use wardmesh_console::{ReportError, ReportScope, posture_report};
 
 use crate::commands::prelude::*;
 
@@ -39,6 +39,10 @@ fn render(client: &Client, scope: ReportScope<'_>) -> Result<String, Failure> {
         let Some(count) = count else { return client.get(path, &[]) };
         let list = client.pages(path, Vec::new(), count).collect_items()?;
         Ok(json!({"data": list.items, "meta": list.meta}))
+    })
+    .map_err(|error| match error {
+        ReportError::Request(failure) => failure,
+        ReportError::Unreadable(cause) => Failure::Other(anyhow::Error::msg(cause)),
     })
 }
 

@@ -1,6 +1,10 @@
 //! The visitor's own account: password, second factor and personal tokens.
 
 use axum::response::{IntoResponse, Redirect};
+use wardmesh_model::access::account::AccountView;
+use wardmesh_model::access::credentials::CredentialCreated;
+use wardmesh_model::access::people::InvitationView;
+use wardmesh_model::sets::SignInMethod;
 
 use crate::pages::parts;
 use crate::prelude::*;
@@ -30,25 +34,26 @@ fn exact<'a>(form: &'a Form, name: &str) -> &'a str {
 }
 
 async fn show(page: Page) -> Reply {
-    let account = page.get(Link::api("/account")).await?;
+    let AccountView { person, tokens } = page.get(Link::api("/account")).await?;
     let tokens = Table::new("Personal tokens")
         .columns(&["Created", "Role", "Last used", "Expires", "Actions"])
         .empty("No personal token", "")
-        .rows(account["tokens"].items(), |token| html! {
-            td { (ui::time(&token["at"])) }
-            td { (ui::label(token["role"].text())) }
-            @for name in ["used_at", "until"] { td { (ui::ago(&page, &token[name])) } }
-            td { (parts::action(&page, Link::console("/account/tokens").join(token["id"].text()).join("revoke"), "Revoke", "Revoke this token?")) }
+        .rows(&tokens, |token| html! {
+            td { (ui::time(token.at)) }
+            td { (ui::label(token.role.as_str())) }
+            td { (ui::ago(&page, token.used_at)) }
+            td { (ui::ago(&page, token.until)) }
+            td { (parts::action(&page, Link::console("/account/tokens").join(&token.id).join("revoke"), "Revoke", "Revoke this token?")) }
         });
-    let roles = account["roles"].items().iter().map(|role| (role.text(), ui::label(role.text())));
+    let roles = person.roles.iter().map(|role| (role.as_str(), ui::label(role.as_str())));
     let create = page.form(
         Link::console("/account/tokens"),
         html! {
-            @if account["roles"].items().len() > 1 { (Field::new("role", "Role").select(roles)) }
+            @if person.roles.len() > 1 { (Field::new("role", "Role").select(roles)) }
             button { "Create personal token" }
         },
     );
-    page.render(Heading::new("Your account").lead(account["name"].text()), html! {
+    page.render(Heading::new("Your account").lead(&person.name), html! {
         div.split {
             div.stack {
                 (ui::card("Personal tokens", html! {
@@ -56,7 +61,7 @@ async fn show(page: Page) -> Reply {
                     (tokens)
                     (create)
                 }))
-                @if account["method"] == "password" {
+                @if person.method == SignInMethod::Password {
                     (ui::disclosure("Change your password", page.form(Link::console("/account/password"), html! {
                         (current_factors())
                         (ui::new_password("new_password"))
@@ -71,12 +76,12 @@ async fn show(page: Page) -> Reply {
             }
             (ui::card("Details", html! {
                 dl.facts {
-                    (ui::fact("Address", account["address"].text()))
-                    (ui::fact("Role", ui::label(&account["roles"].plain())))
-                    (ui::fact("Sites", parts::scope(&page, &account["sites"])))
-                    (ui::fact("Teams", account["teams"].plain()))
-                    (super::people::issued(&account))
-                    (ui::fact("Recovery codes left", account["recovery_codes"].plain()))
+                    (ui::fact("Address", person.address.text()))
+                    (ui::fact("Role", super::role_names(&person.roles)))
+                    (ui::fact("Sites", parts::scope(&page, person.sites.as_deref().unwrap_or_default())))
+                    (ui::fact("Teams", person.teams.join(", ")))
+                    (super::people::issued(&person))
+                    (super::people::recovery_codes(&person))
                 }
             }))
         }
@@ -94,18 +99,18 @@ async fn change_password(page: Page, form: Form) -> Reply {
 
 async fn renew(page: Page, form: Form) -> Reply {
     let factors = json!({"password": exact(&form, "password"), "code": form.get(CODE)});
-    let link = page.send("POST", Link::api("/account/renewal"), &factors).await?;
-    Ok(Redirect::to(link["path"].text()).into_response())
+    let link: InvitationView =
+        page.send("POST", Link::api("/account/renewal"), &factors).await?.read()?;
+    Ok(Redirect::to(&link.path).into_response())
 }
 
 async fn create_token(page: Page, form: Form) -> Reply {
-    let token =
-        page.send("POST", Link::api("/account/tokens"), &parts::filled(&form, &["role"])).await?;
-    let advice = html! { "Paste it into " code { "wardmesh login --with-token" } ". It expires on " (ui::time(&token["until"])) "." };
-    page.render(
-        "Your account",
-        parts::shown_once(&page, "Personal token", token["token"].text(), advice),
-    )
+    let CredentialCreated { token, credential, .. } = page
+        .send("POST", Link::api("/account/tokens"), &parts::filled(&form, &["role"]))
+        .await?
+        .read()?;
+    let advice = html! { "Paste it into " code { "wardmesh login --with-token" } ". It expires on " (ui::time(credential.until)) "." };
+    page.render("Your account", parts::shown_once(&page, "Personal token", &token, advice))
 }
 
 async fn revoke_token(page: Page, Path(id): Path<String>, _: Form) -> Reply {

@@ -1,5 +1,7 @@
 //! The audit log.
 
+use wardmesh_model::access::audit::DeedView;
+
 use crate::prelude::*;
 
 const FILTERS: [(&str, &str); 3] = [("by", "User"), ("what", "Action"), ("about", "Target ID")];
@@ -7,26 +9,26 @@ const FILTERS: [(&str, &str); 3] = [("by", "User"), ("what", "Action"), ("about"
 pub(crate) async fn list(page: Page) -> Reply {
     let names = FILTERS.map(|(name, _)| name);
     let source = page.forward(Link::api("/audit"), &names);
-    let entries = page.list(source.clone()).await?;
+    let entries: List<DeedView> = page.list(source.clone()).await?;
     let table = Table::new("Audit log")
         .columns(&["Time", "User", "Action", "Target", "Detail"])
         .empty("No entries found", "Filters must match exactly, such as the action “denied”.")
         .export(&source)
         .paged(&page, &entries)
-        .rows(entries.items(), |entry| {
-            let only = |name: &str| html! { @if !entry[name].text().is_empty() { a href=(page.here().with(name, entry[name].text())) { (entry[name].text()) } } };
+        .rows(&entries.data, |entry| {
+            let only = |name: &str, value: &str| html! { @if !value.is_empty() { a href=(page.here().with(name, value)) { (value) } } };
             html! {
-                td { (ui::time(&entry["at"])) small { "Entry " (entry["number"].number()) } }
+                td { (ui::written_time(&entry.at)) small { "Entry " (entry.number) } }
                 td.anywhere {
-                    (only("by"))
-                    small { (entry["person"].text()) " " (entry["from"].text()) }
-                    small { (entry["credential"].text()) @if let Some(issuer) = entry["issuer"].as_str() { ", issued by " (issuer) } }
+                    (only("by", &entry.by))
+                    small { (entry.person.text()) " " (entry.from.text()) }
+                    small { (entry.credential.text()) @if let Some(issuer) = &entry.issuer { ", issued by " (issuer) } }
                 }
-                td.nowrap { (only("what")) }
-                td.name { @if !entry["about"].text().is_empty() {
-                    a href=(page.here().with("about", entry["about"].text())) { (page.prose(entry["title"].or(page.site_title(entry["about"].text())))) }
+                td.nowrap { (only("what", &entry.what)) }
+                td.name { @if !entry.about.is_empty() {
+                    a href=(page.here().with("about", &entry.about)) { (page.prose(entry.title.or_text(page.site_title(&entry.about)))) }
                 } }
-                td.anywhere { code { (entry["detail"].text()) } @if let Some(reason) = entry["reason"].as_str() { small { "Reason: " (reason) } } }
+                td.anywhere { code { (entry.detail) } @if let Some(reason) = &entry.reason { small { "Reason: " (reason) } } }
             }
         });
     crate::pages::system::render(

@@ -5,6 +5,8 @@ pub(crate) mod audit;
 pub(super) mod people;
 pub(crate) mod tokens;
 
+use wardmesh_model::sets::Role;
+
 use crate::prelude::*;
 
 pub(super) fn routes() -> Router {
@@ -18,4 +20,8 @@ pub(super) fn routes() -> Router {
         .route("/console/admin/tokens/{id}/revoke", post(tokens::revoke))
         .route("/console/admin/sessions/{id}/end", post(tokens::end_session))
         .route("/console/admin/audit", get(audit::list))
+}
+
+fn role_names(roles: &[Role]) -> String {
+    ui::label(&Vec::from_iter(roles.iter().map(|role| role.as_str())).join(", "))
 }

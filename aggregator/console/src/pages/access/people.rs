@@ -1,7 +1,14 @@
 //! People: invitations, roles, teams, and the end of their access.
 
+use wardmesh_model::access::people::{
+    InvitationView, PersonDetail, PersonState, PersonToken, PersonView, TokenKind,
+};
+use wardmesh_model::access::settings::AccessView;
+use wardmesh_model::sets::SignInMethod;
+
 use super::tokens::ROLES;
-use crate::pages::lists::{List, PEOPLE};
+use crate::api::Answer;
+use crate::pages::lists::{self, PEOPLE};
 use crate::pages::parts;
 use crate::pages::work::owners::Owners;
 use crate::prelude::*;
@@ -9,13 +16,13 @@ use crate::prelude::*;
 const LEAD: &str =
     "People sign in with a password and a code, or by single sign-on, and can own work.";
 
-fn link(person: &Value) -> Link {
-    Link::console("/admin/people").join(person["id"].text())
+fn link(person: &PersonView) -> Link {
+    Link::console("/admin/people").join(&person.id)
 }
 
-fn teams(person: &Value) -> Html {
+fn teams(current: &[String]) -> Html {
     Field::new("teams", "Teams")
-        .value(&person["teams"].plain())
+        .value(&current.join(", "))
         .hint("Separate them with commas, such as Biomed, On call.")
         .text()
 }
@@ -25,8 +32,8 @@ fn read_teams(form: &Form) -> Value {
 }
 
 pub(crate) async fn list(page: Page) -> Reply {
-    let people = List::read(&page, &PEOPLE).await?;
-    let access = page.optional(Link::api("/access")).await?;
+    let people = lists::List::read(&page, &PEOPLE).await?;
+    let access: Option<AccessView> = page.optional(Link::api("/access")).await?;
     let actions = people.actions(&[]).await?;
     let form = page.form(
         Link::console("/admin/people"),
@@ -35,7 +42,7 @@ pub(crate) async fn list(page: Page) -> Reply {
                 (Field::new("name", "Name").required().text())
                 (Field::new("address", "E-mail address").required().input("email"))
                 (Field::new("role", "Role").select(ROLES))
-                (teams(&Value::Null))
+                (teams(&[]))
             }
             (parts::some_sites(&page))
             button.primary { "Create invitation" }
@@ -48,15 +55,15 @@ pub(crate) async fn list(page: Page) -> Reply {
         actions,
         html! {
             (people.whole())
-            @if access["local_accounts"] == false {
+            @if access.as_ref().is_some_and(|access| !access.local_accounts) {
                 p.muted { "To invite people, give every node the same key file as " code { "http.account_key" } "." }
             } @else if page.may("POST", "/people") {
-                (crate::pages::system::adder("Invite a person", &people.answer, form))
+                (crate::pages::system::adder("Invite a person", people.rows().is_empty(), form))
             }
-            @if !access["recommendations"].items().is_empty() {
+            @if let Some(access) = access.filter(|access| !access.recommendations.is_empty()) {
                 (ui::card("Recommended settings", html! {
                     p.muted { "Set these in each node's configuration, or on a single server in the set-up checklist. Without them:" }
-                    dl.facts { @for one in access["recommendations"].items() { (ui::fact(one["setting"].text(), ui::sentence(one["risk"].text()))) } }
+                    dl.facts { @for one in &access.recommendations { (ui::fact(&one.setting, ui::sentence(&one.risk))) } }
                 }))
             }
         },
@@ -64,59 +71,61 @@ pub(crate) async fn list(page: Page) -> Reply {
     people.reply(reply)
 }
 
-fn show_link(page: &Page, name: &str, invitation: &Value) -> Reply {
-    let advice = html! { "Give it only to this person. It works once, until " (ui::time(&invitation["until"])) (with_notes(".", invitation)) };
+fn show_link(page: &Page, name: &str, answer: Answer) -> Reply {
+    let invitation: InvitationView = answer.read()?;
+    let advice = html! { "Give it only to this person. It works once, until " (ui::time(invitation.until)) (with_notes(".", &invitation.notes)) };
     crate::pages::system::render(
         page,
         "People",
         LEAD,
-        parts::shown_once(page, &format!("Link for {name}"), invitation["link"].text(), advice),
+        parts::shown_once(page, &format!("Link for {name}"), &invitation.link, advice),
     )
 }
 
 pub(crate) async fn invite(page: Page, form: Form) -> Reply {
     let mut person = parts::filled(&form, &["name", "address", "role"]);
     (person["sites"], person["teams"]) = (json!(form.all("sites")), read_teams(&form));
-    show_link(&page, form.get("name"), &page.send("POST", Link::api("/people"), &person).await?)
+    show_link(&page, form.get("name"), page.send("POST", Link::api("/people"), &person).await?)
 }
 
 pub(crate) async fn show(page: Page, Path(id): Path<String>) -> Reply {
-    let person = &page.get(Link::api("/people").join(&id)).await?;
-    let is_local = person["method"] == "password";
-    let is_disabled = person["state"] == "disabled";
+    let detail: PersonDetail = page.get(Link::api("/people").join(&id)).await?;
+    let person = &detail.person;
+    let is_local = person.method == SignInMethod::Password;
+    let is_disabled = person.state == PersonState::Disabled;
     let successors = Owners::read(&page).await?.without(&id);
-    let people = page.all(Link::api("/people")).await?;
+    let people: List<PersonView> = page.all(Link::api("/people")).await?;
     let editor = page.form(link(person), html! {
         div.fields {
-            (Field::new("name", "Name").value(person["name"].text()).required().text())
+            (Field::new("name", "Name").value(&person.name).required().text())
             @if is_local {
-                (Field::new("role", "Role").value(person["roles"][0].text()).select(ROLES))
+                (Field::new("role", "Role").value(person.roles.first().map_or("", |role| role.as_str())).select(ROLES))
             } @else {
-                (Field::new("address", "E-mail address").value(person["address"].text()).input("email"))
+                (Field::new("address", "E-mail address").value(person.address.text()).input("email"))
             }
-            (teams(person))
+            (teams(&person.teams))
         }
         @if is_local {
             fieldset.choices {
                 legend { "Limit to sites " small { "Leave empty for all sites. Another role or other sites sign the person out." } }
                 @for (site, title) in page.site_options() {
-                    (Field::new("sites", title).value(site).checkbox(person["sites"].items().iter().any(|own| own == site)))
+                    (Field::new("sites", title).value(site).checkbox(person.sites.iter().flatten().any(|own| own.as_str() == site)))
                 }
             }
         }
         button.primary { "Save" }
     });
-    let may_change = page.may("PATCH", "/people/{id}") && person["joined_to"].is_null();
+    let may_change = page.may("PATCH", "/people/{id}") && person.joined_to.is_none();
     let access = html! {
         dl.facts {
             (ui::fact("Signs in with", if is_local { "A password and a code" } else { "Single sign-on" }))
             (ui::fact("Second factor", second_factor(person)))
-            (ui::fact("Last sign-in", ui::ago(&page, &person["last_sign_in"])))
+            (ui::fact("Last sign-in", ui::ago(&page, person.last_sign_in)))
             (issued(person))
-            (ui::fact("Recovery codes left", person["recovery_codes"].plain()))
-            @if !person["joined_accounts"].items().is_empty() { (ui::fact("Joined accounts", person["joined_accounts"].plain())) }
+            (recovery_codes(person))
+            (ui::fact("Joined accounts", detail.joined_accounts.join(", ")))
         }
-        @if let Some(other) = person["joined_to"].as_str() {
+        @if let Some(other) = &person.joined_to {
             p { "This account signs in as " a href=(Link::console("/admin/people").join(other)) { (other) } "." }
             @if page.may("POST", "/people/{id}/join") { (page.form(link(person), html! { button name="disabled" value="false" { "Undo the join" } })) }
         }
@@ -134,58 +143,61 @@ pub(crate) async fn show(page: Page, Path(id): Path<String>) -> Reply {
             }
         }
     };
-    let heading = Heading::new(person["name"].text())
+    let heading = Heading::new(&person.name)
         .parent("People", page.link("/admin/people"))
-        .lead(html! { (person["address"].text()) " " (ui::status(person["state"].text())) });
+        .lead(html! { (person.address.text()) " " (ui::status(person.state.as_str())) });
     page.render(heading, html! {
         div.stack {
-            @if may_change { (hand_over_card(&page, person, &successors)) }
+            @if may_change { (hand_over_card(&page, &detail, &successors)) }
             div.split { @if may_change { (ui::card("Details", editor)) } (ui::card("Access", access)) }
-            (ui::card("Tokens", tokens(&page, person)))
-            @if may_change && !is_disabled && page.may("POST", "/people/{id}/join") { (join_form(&page, person, &people)) }
+            (ui::card("Tokens", tokens(&page, &detail.tokens)))
+            @if may_change && !is_disabled && page.may("POST", "/people/{id}/join") { (join_form(&page, person, &people.data)) }
         }
     })
 }
 
-fn second_factor(person: &Value) -> &'static str {
-    person["second_factor"]
-        .as_bool()
-        .map_or("Unknown", |has_one| if has_one { "Yes" } else { "No" })
+fn second_factor(person: &PersonView) -> &'static str {
+    person.second_factor.map_or("Unknown", |has_one| if has_one { "Yes" } else { "No" })
 }
 
 /// The latest invitation or reset of a local account.
-pub(in crate::pages) fn issued(person: &Value) -> Html {
+pub(super) fn issued(person: &PersonView) -> Html {
     ui::fact(
         "Invited or reset by",
         html! {
-            (person["issuer"].text()) @if person["issued_at"].is_string() { ", " (ui::time(&person["issued_at"])) }
+            (person.issuer.text()) @if person.issued_at.is_some() { ", " (ui::time(person.issued_at)) }
         },
     )
 }
 
-fn tokens(page: &Page, person: &Value) -> Html {
+pub(super) fn recovery_codes(person: &PersonView) -> Html {
+    ui::fact("Recovery codes left", person.recovery_codes.map_or_default(|left| left.to_string()))
+}
+
+fn tokens(page: &Page, tokens: &[PersonToken]) -> Html {
     Table::new("Tokens")
         .columns(&["Name", "Kind", "Expires", "Actions"])
         .empty("No valid token", "")
-        .rows(person["tokens"].items(), |token| html! {
-            td { (token["name"].text()) }
-            td { (ui::label(token["kind"].text())) }
-            td { (ui::ago(page, &token["until"])) }
+        .rows(tokens, |token| html! {
+            td { (token.name) }
+            td { (ui::label(token.kind.as_str())) }
+            td { (ui::ago(page, token.until)) }
             td {
-                @if token["kind"] == "group" { a href="/console/segmentation/groups" { "Replace or remove" } }
+                @if token.kind == TokenKind::Group { a href="/console/segmentation/groups" { "Replace or remove" } }
                 @else if page.may("DELETE", "/credentials/{id}") {
-                    (parts::action(page, Link::console("/admin/tokens").join(token["id"].text()).join("revoke"), "Revoke", "Revoke this token? Its holder loses access at once."))
+                    (parts::action(page, Link::console("/admin/tokens").join(&token.id).join("revoke"), "Revoke", "Revoke this token? Its holder loses access at once."))
                 }
             }
         })
 }
 
 /// Open for a disabled person, and absent if nothing is left.
-fn hand_over_card(page: &Page, person: &Value, successors: &Owners) -> Html {
-    let items = person["open_work_items"].as_u64().unwrap_or_default();
-    let findings = person["open_findings"].as_u64().unwrap_or_default();
-    let outlasts = |token: &&Value| matches!(token["kind"].text(), "service" | "group");
-    let tokens = person["tokens"].items().iter().filter(outlasts).count() as u64;
+fn hand_over_card(page: &Page, detail: &PersonDetail, successors: &Owners) -> Html {
+    let person = &detail.person;
+    let (items, findings) = (detail.open_work_items, detail.open_findings);
+    let outlasts =
+        |token: &&PersonToken| matches!(token.kind, TokenKind::Service | TokenKind::Group);
+    let tokens = detail.tokens.iter().filter(outlasts).count();
     let forms = html! {
         @if items + findings > 0 {
             (page.form(link(person).join("hand-over"), html! {
@@ -204,21 +216,19 @@ fn hand_over_card(page: &Page, person: &Value, successors: &Owners) -> Html {
     };
     html! {
         @if items + findings + tokens > 0 {
-            @if person["state"] == "disabled" { (ui::card("Hand over", forms)) } @else { (ui::disclosure("Hand over work and tokens", forms)) }
+            @if person.state == PersonState::Disabled { (ui::card("Hand over", forms)) } @else { (ui::disclosure("Hand over work and tokens", forms)) }
         }
     }
 }
 
-fn join_form(page: &Page, person: &Value, people: &Value) -> Html {
-    let is_choice = |other: &&Value| {
-        other["method"] == "oidc" && other["state"] == "active" && other["id"] != person["id"]
+fn join_form(page: &Page, person: &PersonView, people: &[PersonView]) -> Html {
+    let is_choice = |other: &&PersonView| {
+        other.method == SignInMethod::Oidc
+            && other.state == PersonState::Active
+            && other.id != person.id
     };
-    let choices: Vec<_> = people
-        .items()
-        .iter()
-        .filter(is_choice)
-        .map(|other| (other["id"].text(), other["id"].text()))
-        .collect();
+    let choices: Vec<_> =
+        people.iter().filter(is_choice).map(|other| (&other.id, &other.id)).collect();
     html! {
         @if !choices.is_empty() {
             (ui::disclosure("Join an account from single sign-on", page.form(link(person).join("join"), html! {
@@ -230,24 +240,26 @@ fn join_form(page: &Page, person: &Value, people: &Value) -> Html {
 }
 
 /// A message with the further effects of a change.
-fn with_notes(message: &str, answer: &Value) -> String {
-    answer["notes"]
-        .items()
-        .iter()
-        .fold(message.to_owned(), |text, note| format!("{text} {}", note.text()))
+fn with_notes(message: &str, notes: &[String]) -> String {
+    notes.iter().fold(message.to_owned(), |text, note| format!("{text} {note}"))
+}
+
+fn changed(page: &Page, message: &str, answer: Answer) -> Reply {
+    let PersonDetail { notes, .. } = answer.read()?;
+    page.done(page.back(), &with_notes(message, &notes))
 }
 
 pub(crate) async fn hand_over(page: Page, Path(id): Path<String>, form: Form) -> Reply {
     let successors = parts::filled(&form, &["work_to", "tokens_to"]);
     let answer =
         page.send("POST", Link::api("/people").join(id).join("hand-over"), &successors).await?;
-    page.done(page.back(), &with_notes("", &answer))
+    changed(&page, "", answer)
 }
 
 pub(crate) async fn join(page: Page, Path(id): Path<String>, form: Form) -> Reply {
     let account = parts::filled(&form, &["account"]);
     let answer = page.send("POST", Link::api("/people").join(id).join("join"), &account).await?;
-    page.done(page.back(), &with_notes("Joined.", &answer))
+    changed(&page, "Joined.", answer)
 }
 
 pub(crate) async fn update(page: Page, Path(id): Path<String>, form: Form) -> Reply {
@@ -266,13 +278,13 @@ pub(crate) async fn update(page: Page, Path(id): Path<String>, form: Form) -> Re
         }
     };
     let answer = page.send("PATCH", Link::api("/people").join(id), &change).await?;
-    page.done(page.back(), &with_notes(message, &answer))
+    changed(&page, message, answer)
 }
 
 pub(crate) async fn reset(page: Page, Path(id): Path<String>, _: Form) -> Reply {
     show_link(
         &page,
         &id,
-        &page.send("POST", Link::api("/people").join(&id).join("reset"), &Value::Null).await?,
+        page.send("POST", Link::api("/people").join(&id).join("reset"), &Value::Null).await?,
     )
 }

@@ -1,5 +1,8 @@
 //! API tokens and console sessions.
 
+use wardmesh_model::access::credentials::{CredentialCreated, CredentialState, CredentialView};
+use wardmesh_model::access::sessions::ConsoleSession;
+
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -15,23 +18,24 @@ pub(super) const ROLES: [(&str, &str); 7] = [
 const LEAD: &str = "A token signs in to the console or the API with one role.";
 
 pub(crate) async fn list(page: Page) -> Reply {
-    let tokens = page.list(Link::api("/credentials")).await?;
+    let tokens: List<CredentialView> = page.list(Link::api("/credentials")).await?;
     let table = Table::new("Tokens")
         .columns(&["Holder", "Role", "Sites", "Last used", "Expires", "Status"])
         .empty("No tokens yet", "Give each service a token of its own, so that the audit log names it. Invite people under People.")
         .paged(&page, &tokens)
-        .rows(tokens.items(), |token| html! {
+        .rows(&tokens.data, |token| html! {
             td {
-                strong { (token["name"].text()) }
-                small { "Created by " (token["by"].text()) @if token["tenant"] != page.user["tenant"] { " for tenant " (token["tenant"].text()) } }
+                strong { (token.name) }
+                small { "Created by " (token.by) @if token.tenant != page.user.tenant { " for tenant " (token.tenant) } }
             }
-            td { (ui::label(token["role"].text())) }
-            td { (parts::scope(&page, &token["sites"])) }
-            @for name in ["used_at", "until"] { td { (ui::ago(&page, &token[name])) } }
+            td { (ui::label(token.role.as_str())) }
+            td { (parts::scope(&page, &token.sites)) }
+            td { (ui::ago(&page, token.used_at)) }
+            td { (ui::ago(&page, token.until)) }
             td { div.row {
-                (ui::status(token["state"].text()))
-                @if token["state"] == "active" {
-                    (parts::action(&page, Link::console("/admin/tokens").join(token["id"].text()).join("revoke"), "Revoke", "Revoke this token? Its holder loses access at once."))
+                (ui::status(token.state.as_str()))
+                @if token.state == CredentialState::Active {
+                    (parts::action(&page, Link::console("/admin/tokens").join(&token.id).join("revoke"), "Revoke", "Revoke this token? Its holder loses access at once."))
                 }
             } }
         });
@@ -49,23 +53,24 @@ pub(crate) async fn list(page: Page) -> Reply {
         &page,
         "Tokens",
         LEAD,
-        html! { (table) (crate::pages::system::adder("Create a token", &tokens, form)) (sessions) },
+        html! { (table) (crate::pages::system::adder("Create a token", tokens.data.is_empty(), form)) (sessions) },
     )
 }
 
 async fn sessions(page: &Page) -> Result<Html, Failure> {
-    let sessions =
+    let list: Option<List<ConsoleSession>> =
         page.optional(Link::api("/sessions").with("cursor", page.query("sessions"))).await?;
+    let (sessions, next) = list.map_or_default(|list| (list.data, list.page.next));
     let table = Table::new("Sessions")
         .columns(&["User", "Roles", "Signed in", "Expires", "Actions"])
         .empty("Nobody is signed in", "")
-        .rows(sessions.items(), |session| html! {
-            td { (session["name"].text()) small { (ui::label(session["method"].text())) } }
-            td { (ui::label(&session["roles"].plain())) small { (parts::scope(page, &session["sites"])) } }
-            @for name in ["at", "until"] { td { (ui::ago(page, &session[name])) } }
-            td { (parts::action(page, Link::console("/admin/sessions").join(session["id"].plain()).join("end"), "End session", "Sign this user out?")) }
+        .rows(&sessions, |session| html! {
+            td { (session.name) small { (ui::label(session.method.as_str())) } }
+            td { (super::role_names(&session.roles)) small { (parts::scope(page, session.sites.as_deref().unwrap_or_default())) } }
+            @for time in [session.at, session.until] { td { (ui::ago(page, time)) } }
+            td { (parts::action(page, Link::console("/admin/sessions").join(&session.id).join("end"), "End session", "Sign this user out?")) }
         });
-    let more = html! { @if let Some(next) = sessions["page"]["next"].as_str() { a href=(page.here().with("sessions", next)) { "More sessions" } } };
+    let more = html! { @if let Some(next) = next { a href=(page.here().with("sessions", next)) { "More sessions" } } };
     Ok(ui::card_with("Console sessions", more, table))
 }
 
@@ -74,18 +79,14 @@ pub(crate) async fn create(page: Page, form: Form) -> Reply {
     if !form.all("sites").is_empty() {
         request["sites"] = json!(form.all("sites"));
     }
-    let token = page.send("POST", Link::api("/credentials"), &request).await?;
-    let advice = html! { "It expires on " (ui::time(&token["until"])) "." };
+    let CredentialCreated { token, credential, .. } =
+        page.send("POST", Link::api("/credentials"), &request).await?.read()?;
+    let advice = html! { "It expires on " (ui::time(credential.until)) "." };
     crate::pages::system::render(
         &page,
         "Tokens",
         LEAD,
-        parts::shown_once(
-            &page,
-            &format!("Token for {}", token["name"].text()),
-            token["token"].text(),
-            advice,
-        ),
+        parts::shown_once(&page, &format!("Token for {}", credential.name), &token, advice),
     )
 }
 

@@ -1,5 +1,7 @@
 //! Drills: the exercises, the current step and past results.
 
+use wardmesh_model::detection::drills::{DrillDetail, DrillExercise, DrillStep, DrillSummary};
+
 use crate::prelude::*;
 
 mod debrief;
@@ -11,19 +13,19 @@ pub(crate) fn routes() -> Router {
 }
 
 /// Minutes and seconds.
-fn clock(seconds: &Value) -> String {
-    format!("{}:{:02}", seconds.number() / 60, seconds.number() % 60)
+fn clock(seconds: u64) -> String {
+    format!("{}:{:02}", seconds / 60, seconds % 60)
 }
 
-fn start_form(page: &Page, exercise: &Value, label: &str) -> Html {
+fn start_form(page: &Page, exercise: &str, label: &str) -> Html {
     page.form(
         page.link("/drills"),
-        html! { (ui::hidden("exercise", exercise.text())) button.primary { (label) } },
+        html! { (ui::hidden("exercise", exercise)) button.primary { (label) } },
     )
 }
 
 async fn list(page: Page) -> Reply {
-    let exercises = page.all(Link::api("/drills/exercises")).await?;
+    let exercises: List<DrillExercise> = page.all(Link::api("/drills/exercises")).await?;
     let drills = page.list(Link::api("/drills")).await?;
     let table = Table::new("Drills")
         .columns(&["Drill", "Participant", "Started", "Result"])
@@ -32,44 +34,44 @@ async fn list(page: Page) -> Reply {
         .export(&Link::api("/drills"))
         .paged(&page, &drills);
     let body = html! {
-        div.grid.exercises { @for exercise in exercises.items() {
-            (ui::card(exercise["title"].text(), html! {
-                p { (exercise["summary"].text()) }
-                p.muted { (ui::plural(exercise["steps"].number(), "decision")) " · about " (ui::duration(exercise["target_seconds"].number())) }
-                (start_form(&page, &exercise["name"], "Start"))
+        div.grid.exercises { @for exercise in &exercises.data {
+            (ui::card(&exercise.title, html! {
+                p { (exercise.summary) }
+                p.muted { (ui::plural(exercise.steps, "decision")) " · about " (ui::duration(exercise.target_seconds)) }
+                (start_form(&page, &exercise.name, "Start"))
             }))
         } }
-        (ui::card("Results", table.rows(drills.items(), |drill| result_cells(&page, drill))))
+        (ui::card("Results", table.rows(&drills.data, |drill| result_cells(&page, drill))))
     };
     let lead = "Practise an incident on fictional data. Nothing reaches the inventory, risk scores, reports or notifications.";
     page.render(Heading::new("Drills").lead(lead), body)
 }
 
-fn result_cells(page: &Page, drill: &Value) -> Html {
-    let (result, steps) = (&drill["result"], drill["steps"].number());
-    let mistakes = result["unsafe_choices"].number();
+fn result_cells(page: &Page, drill: &DrillSummary) -> Html {
     html! {
-        td { a href=(page.link("/drills").join(&drill["id"])) { (drill["title"].text()) } }
-        td { (drill["participant"].text()) small { (page.site_titles(&drill["sites"])) } }
-        td { (ui::ago(page, &drill["started_at"])) }
-        @if result.is_null() {
-            td { (ui::badge(Tone::Info, format!("At step {} of {steps}", drill["answered"].number() + 1))) }
-            td.num { (ui::or_dash("")) }
-        } @else {
+        td { a href=(page.link("/drills").join(drill.id)) { (drill.title) } }
+        td { (drill.participant) small { (page.site_titles(&drill.sites)) } }
+        td { (ui::ago(page, drill.started_at)) }
+        @if let Some(result) = &drill.result {
+            @let mistakes = result.unsafe_choices;
             td {
                 (ui::badge(if mistakes > 0 { Tone::Critical } else { Tone::Good }, ui::plural(mistakes, "unsafe choice")))
-                " " (result["best_choices"].number()) " of " (steps) " best"
+                " " (result.best_choices) " of " (drill.steps) " best"
             }
-            td.num { (clock(&result["seconds"])) }
+            td.num { (clock(result.seconds)) }
+        } @else {
+            td { (ui::badge(Tone::Info, format!("At step {} of {}", drill.answered + 1, drill.steps))) }
+            td.num { (ui::or_dash("")) }
         }
     }
 }
 
 async fn start(page: Page, form: Form) -> Reply {
-    let drill = page
+    let drill: DrillDetail = page
         .send("POST", Link::api("/drills"), &json!({ "exercise": form.get("exercise") }))
-        .await?;
-    page.done(page.link("/drills").join(&drill["id"]), "")
+        .await?
+        .read()?;
+    page.done(page.link("/drills").join(drill.summary.id), "")
 }
 
 async fn answer(page: Page, Path(id): Path<String>, form: Form) -> Reply {
@@ -80,47 +82,47 @@ async fn answer(page: Page, Path(id): Path<String>, form: Form) -> Reply {
 }
 
 async fn show(page: Page, Path(id): Path<String>) -> Reply {
-    let drill = page.get(Link::api("/drills").join(id)).await?;
+    let drill: DrillDetail = page.get(Link::api("/drills").join(id)).await?;
     let body = html! { div.stack.drill {
         p.drill-banner { b { "This is a drill." } " Its sites, devices and findings are fictional. Your choices change nothing and notify nobody." }
-        @if drill["step"].is_null() { (debrief::render(&page, &drill)) } @else { (step(&page, &drill)) }
+        @if let Some(current) = &drill.step { (step(&page, &drill, current)) }
+        @else if let (Some(result), Some(review)) = (&drill.summary.result, &drill.debrief) { (debrief::render(&page, &drill.summary, result, review)) }
     } };
-    let lead =
-        html! { "Started by " (drill["participant"].text()) ", " (ui::time(&drill["started_at"])) };
+    let lead = html! { "Started by " (drill.summary.participant) ", " (ui::time(drill.summary.started_at)) };
     page.render(
-        Heading::new(drill["title"].text()).parent("Drills", page.link("/drills")).lead(lead),
+        Heading::new(&drill.summary.title).parent("Drills", page.link("/drills")).lead(lead),
         body,
     )
 }
 
-fn step(page: &Page, drill: &Value) -> Html {
-    let (step, steps) = (&drill["step"], drill["steps"].number());
-    let title = format!("Step {} of {steps}: {}", step["number"], step["phase"].text());
+fn step(page: &Page, drill: &DrillDetail, step: &DrillStep) -> Html {
+    let steps = drill.summary.steps;
+    let title = format!("Step {} of {steps}: {}", step.number, step.phase);
     let situation = html! {
-        (chart::meter(step["number"].number(), steps, Tone::Info))
-        p.story { (step["situation"].text()) }
-        @if !step["evidence"].items().is_empty() {
-            (Table::new("Drill findings").columns(&["Severity", "Finding", "Site"]).rows(step["evidence"].items(), |one| html! {
-                td { (ui::status(one["severity"].text())) }
-                td { b { (one["title"].text()) } small { (one["facts"].text()) } }
-                td.nowrap { (one["site"].text()) }
+        (chart::meter(step.number as u64, steps as u64, Tone::Info))
+        p.story { (step.situation) }
+        @if !step.evidence.is_empty() {
+            (Table::new("Drill findings").columns(&["Severity", "Finding", "Site"]).rows(&step.evidence, |one| html! {
+                td { (ui::status(&one.severity)) }
+                td { b { (one.title) } small { (one.facts) } }
+                td.nowrap { (one.site) }
             }))
         }
     };
     let question = html! {
-        (ui::hidden("step", step["number"].number()))
-        fieldset disabled[!drill["own"].flag()] {
-            legend.story { (step["question"].text()) }
-            @for choice in step["choices"].items() {
-                label.drill-choice { input type="radio" name="choice" value=(choice["id"].text()) required; (choice["text"].text()) }
+        (ui::hidden("step", step.number))
+        fieldset disabled[!drill.own] {
+            legend.story { (step.question) }
+            @for choice in &step.choices {
+                label.drill-choice { input type="radio" name="choice" value=(choice.id) required; (choice.text) }
             }
         }
-        @if drill["own"].flag() { button.primary { "Confirm" } } @else { p.muted { "Only the participant can answer." } }
+        @if drill.own { button.primary { "Confirm" } } @else { p.muted { "Only the participant can answer." } }
     };
     html! {
-        @if let Some(outcome) = drill["outcome"].as_str() { (ui::notice(Tone::Neutral, "After your last choice", outcome)) }
-        (ui::card_with(&title, format!("Aim to decide within {}", clock(&step["target_seconds"])), situation))
-        div.card { (page.form(page.link("/drills").join(&drill["id"]), question)) }
+        @if let Some(outcome) = &drill.outcome { (ui::notice(Tone::Neutral, "After your last choice", outcome)) }
+        (ui::card_with(&title, format!("Aim to decide within {}", clock(step.target_seconds)), situation))
+        div.card { (page.form(page.link("/drills").join(drill.summary.id), question)) }
     }
 }
 
@@ -136,8 +138,7 @@ mod tests {
             "chosen": { "rating": "unsafe", "explanation": "It may be infusing." },
             "alternatives": [{ "rating": "best", "text": "Call the ward." }],
         });
-        let drill =
-            json!({ "id": 7, "participant": MARKUP, "debrief": { "decisions": [decision] } });
+        let drill = json!({ "id": 7, "participant": MARKUP, "result": {}, "debrief": { "decisions": [decision] } });
         let api = FakeApi::new().on("POST /drills/7/answers", json!({})).on("GET /drills/7", drill);
         let sent = api.post("/console/drills/7", &[("step", "5"), ("choice", "c")]).await;
         assert_eq!(api.sent("POST /drills/7/answers"), json!({ "step": 5, "choice": "c" }));

@@ -9,26 +9,20 @@ mod response;
 mod suppressions;
 
 use wardmesh_common::rule::RuleName;
+use wardmesh_model::detection::findings::{FindingCounts, FindingView, Involvement, Triaged};
+use wardmesh_model::sets::FindingStatus;
 
 use crate::pages::lists::{FINDINGS, List};
 use crate::pages::parts;
 use crate::pages::work::owners::{self, Owners};
 use crate::prelude::*;
 
-const STATUSES: [(&str, &str); 5] = [
-    ("open", "Open"),
-    ("ack", "Acknowledged"),
-    ("in_progress", "In progress"),
-    ("suppressed", "Suppressed"),
-    ("resolved", "Resolved"),
-];
-
 /// The status that each triage button sets.
-const TRANSITIONS: [(&str, &str); 4] = [
-    ("ack", "Acknowledge"),
-    ("in_progress", "In progress"),
-    ("resolved", "Resolve"),
-    ("open", "Reopen"),
+const TRANSITIONS: [(FindingStatus, &str); 4] = [
+    (FindingStatus::Ack, "Acknowledge"),
+    (FindingStatus::InProgress, "In progress"),
+    (FindingStatus::Resolved, "Resolve"),
+    (FindingStatus::Open, "Reopen"),
 ];
 
 pub(super) const VIEWS: [(&str, &str); 4] = [
@@ -56,15 +50,20 @@ pub(crate) fn routes() -> Router {
         .route("/console/findings/suppressions", get(suppressions::show).post(suppressions::create))
 }
 
-pub(crate) fn status(finding: &Value) -> Html {
-    let word = finding["status"].text();
-    let known = STATUSES.iter().find(|(status, _)| *status == word);
-    ui::badge(Tone::of(word), known.map_or(word, |(_, label)| label))
+pub(crate) fn status(status: FindingStatus) -> Html {
+    let label = match status {
+        FindingStatus::Open => "Open",
+        FindingStatus::Ack => "Acknowledged",
+        FindingStatus::InProgress => "In progress",
+        FindingStatus::Suppressed => "Suppressed",
+        FindingStatus::Resolved => "Resolved",
+    };
+    ui::badge(Tone::of(status.as_str()), label)
 }
 
 /// The site of a finding that has exactly one, or else `""`.
-fn only_site(finding: &Value) -> &str {
-    if let [site] = finding["sites"].items() { site.text() } else { "" }
+fn only_site(finding: &FindingView) -> &str {
+    if let [site] = &finding.sites[..] { site.as_str() } else { "" }
 }
 
 /// The API's list, without the IDs of each campaign's parts.
@@ -78,23 +77,27 @@ pub(crate) fn pending(list: Link) -> Link {
 }
 
 /// A short list of findings on another page.
-pub(crate) fn brief(page: &Page, name: &str, empty: &str, findings: &Value) -> Html {
+pub(crate) fn brief(page: &Page, name: &str, empty: &str, findings: &[FindingView]) -> Html {
     Table::new(name).columns(&["Severity", "Finding", "Status", "Last seen"]).empty(empty, "").rows(
-        findings.items(),
+        findings,
         |finding| {
             html! {
-                td { (ui::status(finding["severity"].text())) }
+                td { (ui::status(finding.severity.as_str())) }
                 td.wide {
-                    a href=(page.link("/findings").join(finding["id"].text())) { (title(finding)) }
+                    a href=(page.link("/findings").join(finding.id)) { (finding.display_title) }
                     small {
                         (sites(page, finding)) (reach(finding))
                     }
                 }
-                td { (status(finding)) small { (owners::shown(finding, "assignee")) } }
-                td { (ui::ago(page, &finding["last_seen"])) }
+                td { (status(finding.status)) small { (assignee(finding)) } }
+                td { (ui::ago(page, finding.last_seen)) }
             }
         },
     )
+}
+
+fn assignee(finding: &FindingView) -> Html {
+    owners::shown(finding.assignee.as_deref(), finding.assignee_name.as_deref())
 }
 
 fn verdict_field() -> Html {
@@ -109,7 +112,7 @@ async fn queue(page: Page) -> Reply {
     let stream = page
         .forward(Link::api("/stream"), &["site"])
         .with("topics", "findings")
-        .with("since", list.answer["meta"]["as_of"].text());
+        .with("since", list.meta().map_or_default(|meta| meta.as_of.to_string()));
     let choices = Owners::read(&page).await?;
     let actions =
         list.actions(&[("Mine", owners::own(&page, page.link("/findings"), "assignee"))]).await?;
@@ -152,93 +155,94 @@ async fn severity_counts(page: &Page, list: &List<'_>) -> Result<Counts, Failure
     if list.total() == 0 {
         return Ok(Counts::default());
     }
-    let is_nested = list.answer["summary"]["group"].items().is_empty();
-    let counts =
+    let is_nested = list.summary().group.is_empty();
+    let counts: FindingCounts =
         page.get(list.selection(Link::api("/findings/counts")).with("nested", is_nested)).await?;
     let badges = html! { div.row.severities { @for severity in parts::SEVERITIES {
-        @if let Some(count) = counts["by_severity"][severity].as_u64() {
-            a.badge.count.(Tone::of(severity)) href=(list.refined(|term| term["field"] == "severity", &format!("severity:{severity}"))) { b { (ui::number(count)) } " " (severity) }
+        @if let Some(&count) = counts.by_severity.get(severity) {
+            a.badge.count.(Tone::of(severity)) href=(list.refined(|term| term.field == "severity", &format!("severity:{severity}"))) { b { (ui::number(count)) } " " (severity) }
         }
     } } };
-    let medians = html! { p.row { @for (name, verb) in [("median_seconds_to_acknowledge", "acknowledge"), ("median_seconds_to_resolve", "resolve")] {
-        @if let Some(seconds) = counts[name].as_u64() { small { "Median time to " (verb) ": " (ui::duration(seconds)) } }
+    let medians = html! { p.row { @for (median, verb) in [(counts.median_seconds_to_acknowledge, "acknowledge"), (counts.median_seconds_to_resolve, "resolve")] {
+        @if let Some(seconds) = median { small { "Median time to " (verb) ": " (ui::duration(seconds)) } }
     } } };
     Ok(Counts { badges, medians })
 }
 
 /// For a device that a finding's source only reached, whether it answered.
-pub(crate) fn involvement(finding: &Value) -> &'static str {
-    match finding["involvement"].text() {
-        "answered" => " · reached this device, which answered",
-        "reached" => " · reached this device, which did not answer",
-        _ => "",
+pub(crate) fn involvement(finding: &FindingView) -> &'static str {
+    match finding.involvement {
+        Some(Involvement::Answered) => " · reached this device, which answered",
+        Some(Involvement::Reached) => " · reached this device, which did not answer",
+        Some(Involvement::Affected) | None => "",
     }
 }
 
 /// Whether a finding is a campaign or an incident.
-pub(super) fn has_parts(finding: &Value) -> bool {
-    RuleName::find(finding["rule"].text()).is_some_and(RuleName::has_parts)
+pub(super) fn has_parts(finding: &FindingView) -> bool {
+    RuleName::find(&finding.rule).is_some_and(RuleName::has_parts)
 }
 
-/// The title of a finding of the API, for people. Older nodes send only `title`.
-pub fn title(finding: &Value) -> String {
-    finding["display_title"].or(finding["title"].text()).to_owned()
+/// The title for people of a finding in the API's JSON. Older nodes send only `title`.
+#[must_use]
+pub fn finding_title(finding: &Value) -> String {
+    finding["display_title"].as_str().or_text(finding["title"].as_str().text()).to_owned()
 }
 
-pub(crate) fn sites(page: &Page, finding: &Value) -> String {
-    match finding["sites"].items().len() {
-        ..3 => page.site_titles(&finding["sites"]),
-        count => ui::plural(count as u64, "site"),
+pub(crate) fn sites(page: &Page, finding: &FindingView) -> String {
+    match finding.sites.len() {
+        ..3 => page.site_titles(&finding.sites),
+        count => ui::plural(count, "site"),
     }
 }
 
 /// The end of a line about a finding: how many medical devices its source reached.
-pub(crate) fn reach(finding: &Value) -> String {
-    match finding["medical_reached_count"].number() {
+pub(crate) fn reach(finding: &FindingView) -> String {
+    match finding.medical_reached_count {
         0 => String::new(),
         count => format!(" · reached {}", ui::plural(count, "medical device")),
     }
 }
 
 /// The first advice of a pending incident. Empty for another finding.
-pub(crate) fn first_step(finding: &Value) -> Html {
-    let is_pending = !matches!(finding["status"].text(), "resolved" | "suppressed");
-    let advice = finding["advice"].items().first().filter(|_| is_pending);
-    html! { @if let Some(advice) = advice { small { b { "First: " } (advice["text"].text()) } } }
+pub(crate) fn first_step(finding: &FindingView) -> Html {
+    let is_pending = !matches!(finding.status, FindingStatus::Resolved | FindingStatus::Suppressed);
+    let advice = finding.advice.first().filter(|_| is_pending);
+    html! { @if let Some(advice) = advice { small { b { "First: " } (advice.text) } } }
 }
 
-pub(crate) fn title_cell(page: &Page, finding: &Value) -> Html {
-    let id = finding["id"].text();
-    let title = title(finding);
+pub(crate) fn title_cell(page: &Page, finding: &FindingView) -> Html {
+    let id = finding.id.to_string();
     let suppress = page.may("POST", "/findings/triage").then(|| suppressions::link(finding));
-    let parts = finding["parts"].items();
+    let parts = &finding.parts;
     let open = |id: &str| page.back().with("open", id);
     html! {
-        a id=(id) href=(open(id)) data-open data-suppress=[suppress] aria-current=[(page.query("open") == id).then_some("true")] { (title) }
+        a id=(id) href=(open(&id)) data-open data-suppress=[suppress] aria-current=[(page.query("open") == id).then_some("true")] { (finding.display_title) }
         small {
-            (ui::rule_name(finding["rule"].text()))
-            @if !finding["sites"].items().is_empty() { " · " (sites(page, finding)) }
-            @if finding["count"].number() > 1 && parts.is_empty() { " · " (ui::plural(finding["count"].number(), "time")) }
+            (ui::rule_name(&finding.rule))
+            @if !finding.sites.is_empty() { " · " (sites(page, finding)) }
+            @if finding.count > 1 && parts.is_empty() { " · " (ui::plural(finding.count, "time")) }
             (reach(finding)) (involvement(finding))
-            @if !has_parts(finding) && !finding["linked"].items().is_empty() { " · part of an incident or campaign, which may have an owner" }
-            @if let Some(verdict) = finding["verdict"].as_str() { " · " (ui::label(verdict)) }
+            @if !has_parts(finding) && !finding.linked.is_empty() { " · part of an incident or campaign, which may have an owner" }
+            @if let Some(verdict) = finding.verdict { " · " (ui::label(verdict.as_str())) }
         }
         (first_step(finding))
         @if !parts.is_empty() {
             details.parts {
-                summary { (ui::plural(finding["linked_count"].number(), "part")) }
-                ul { @for part in parts { li.signal.(Tone::of(part["severity"].text())) { a href=(open(part["id"].text())) data-open { (part["display_title"].text()) } } } }
+                summary { (ui::plural(finding.linked_count, "part")) }
+                ul { @for part in parts { li.signal.(Tone::of(part.severity.as_str())) { a href=(open(&part.id.to_string())) data-open { (part.display_title) } } } }
             }
         }
     }
 }
 
 fn bulk_actions(choices: &Owners) -> Html {
-    let (common, rare): (Vec<_>, Vec<_>) =
-        TRANSITIONS.into_iter().partition(|(status, _)| matches!(*status, "ack" | "resolved"));
-    let buttons = |transitions: &[(&str, &str)]| {
+    let (common, rare): (Vec<_>, Vec<_>) = TRANSITIONS
+        .into_iter()
+        .partition(|(status, _)| matches!(status, FindingStatus::Ack | FindingStatus::Resolved));
+    let buttons = |transitions: &[(FindingStatus, &str)]| {
         html! {
-            @for (status, label) in transitions { button.primary[*status == "ack"] name="status" value=(status) { (label) } }
+            @for (status, label) in transitions { button.primary[*status == FindingStatus::Ack] name="status" value=(status.as_str()) { (label) } }
         }
     };
     let update = html! {
@@ -261,16 +265,13 @@ fn bulk_actions(choices: &Owners) -> Html {
 
 async fn triage(page: Page, form: Form) -> Reply {
     let mut change = parts::filled(&form, &["status", "assignee", "note", "verdict"]);
-    if form.all("id").is_empty() || change.members().next().is_none() {
+    if form.all("id").is_empty() || change == json!({}) {
         return Err(Failure::invalid(
             "Select findings, then choose a status, an assignee or a note.",
         ));
     }
     change["ids"] = json!(form.all("id"));
-    let answer = page.send("POST", Link::api("/findings/triage"), &change).await?;
-    page.changed(
-        page.back(),
-        &format!("Updated {}.", ui::plural(answer["updated"].number(), "finding")),
-    )
-    .await
+    let answer: Triaged =
+        page.send("POST", Link::api("/findings/triage"), &change).await?.read()?;
+    page.changed(page.back(), &format!("Updated {}.", ui::plural(answer.updated, "finding"))).await
 }

@@ -1,22 +1,14 @@
 //! Response guides and their printable cards.
 
+use wardmesh_model::detection::guides::{GuideCard, GuideCards, GuideSummary, GuideView};
+use wardmesh_model::sets::GuideTopic;
+
 use crate::prelude::*;
 
-const TOPICS: [(&str, &str); 3] =
-    [("attack", "Attacks"), ("device", "Device findings"), ("platform", "Wardmesh itself")];
-
-const SECTIONS: [(&str, &str); 11] = [
-    ("why", "Why it matters"),
-    ("patient_safety", "Patient safety"),
-    ("do_not", "Avoid"),
-    ("first", "First steps"),
-    ("containment", "Containment"),
-    ("way_back", "Undoing it"),
-    ("call", "Escalation"),
-    ("false_positives", "False positives"),
-    ("verify", "Verification"),
-    ("attack", "MITRE ATT&CK"),
-    ("references", "References"),
+const TOPICS: [(GuideTopic, &str); 3] = [
+    (GuideTopic::Attack, "Attacks"),
+    (GuideTopic::Device, "Device findings"),
+    (GuideTopic::Platform, "Wardmesh itself"),
 ];
 
 pub(crate) fn routes() -> Router {
@@ -24,13 +16,13 @@ pub(crate) fn routes() -> Router {
 }
 
 async fn list(page: Page) -> Reply {
-    let guides = page.all(Link::api("/guides")).await?;
+    let guides: List<GuideSummary> = page.all(Link::api("/guides")).await?;
     let body = html! { @for (topic, title) in TOPICS {
         (ui::card(title, html! { ul.guide-index {
-            @for guide in guides.items().iter().filter(|guide| guide["topic"] == topic) {
+            @for guide in guides.data.iter().filter(|guide| guide.topic == topic) {
                 li {
-                    a href=(page.link("/guides").join(guide["rule"].text())) { (guide["title"].text()) }
-                    p.muted { (guide["summary"].text()) }
+                    a href=(page.link("/guides").join(&guide.rule)) { (guide.title) }
+                    p.muted { (guide.summary) }
                 }
             }
         } }))
@@ -41,44 +33,61 @@ async fn list(page: Page) -> Reply {
 
 async fn show(page: Page, Path(rule): Path<String>) -> Reply {
     let source = Link::api("/guides").join(&rule);
-    let full = page.get(source.clone()).await?;
-    let guide = page.get(page.forward(source.join("cards"), &["site", "audience"])).await?;
-    let cards = guide["cards"].items();
+    let full: GuideView = page.get(source.clone()).await?;
+    let staff: GuideCards =
+        page.get(page.forward(source.join("cards"), &["site", "audience"])).await?;
+    let cards = &staff.cards;
     let filters = html! {
         (Field::new("audience", "Staff group").value(page.query("audience")).placeholder("All groups")
             .keywords(&["security", "biomedical", "network", "clinical"]))
-        (Field::new("site", "Contacts of").value(guide["site"].text()).placeholder("Choose a site").select(page.site_options()))
+        (Field::new("site", "Contacts of").value(staff.site.text()).placeholder("Choose a site").select(page.site_options()))
     };
     let body = html! {
         @if !cards.is_empty() {
             (page.filters(&["audience", "site"], filters))
-            div.staff-cards { @for one in cards { (card(&page, &guide, one)) } }
+            div.staff-cards { @for one in cards { (card(&page, &staff, one)) } }
         }
-        div.no-print[!cards.is_empty()] { (ui::card("Full guide", html! { dl.facts {
-            @for (member, title) in SECTIONS {
-                (ui::fact(title, html! { (ui::advice(&page, full[member].text())) @for line in full[member].items() { p { (ui::advice(&page, line.text())) } } }))
-            }
-        } })) }
+        div.no-print[!cards.is_empty()] { (ui::card("Full guide", sections(&page, &full))) }
     };
-    let heading = Heading::new(guide["title"].text())
+    let heading = Heading::new(&staff.guide.title)
         .parent("Guides", page.link("/guides"))
-        .lead(full["what"].text())
+        .lead(&full.what)
         .actions(html! { button.primary type="button" data-print { "Print" } });
     page.render(heading, body)
 }
 
-fn card(page: &Page, guide: &Value, card: &Value) -> Html {
-    let site = guide["site"].text();
+fn sections(page: &Page, guide: &GuideView) -> Html {
+    let text = |title, text: &str| ui::fact(title, ui::advice(page, text));
+    let lines = |title, lines: &[String]| {
+        ui::fact(title, html! { @for line in lines { p { (ui::advice(page, line)) } } })
+    };
+    html! { dl.facts {
+        (text("Why it matters", &guide.why))
+        (text("Patient safety", &guide.patient_safety))
+        (lines("Avoid", &guide.do_not))
+        (lines("First steps", &guide.first))
+        (text("Containment", &guide.containment))
+        (text("Undoing it", &guide.way_back))
+        (lines("Escalation", &guide.call))
+        (lines("False positives", &guide.false_positives))
+        (text("Verification", &guide.verify))
+        (lines("MITRE ATT&CK", &guide.attack))
+        (lines("References", &guide.references))
+    } }
+}
+
+fn card(page: &Page, staff: &GuideCards, card: &GuideCard) -> Html {
+    let (guide, site) = (&staff.guide, staff.site.text());
     html! {
         section.card.staff-card {
-            h2 { span { (ui::label(card["audience"].text())) " staff" } " " (guide["title"].text()) }
-            p { (guide["summary"].text()) }
-            p.do-not.critical { strong { (card["do_not"].text()) } " " (guide["patient_safety"].text()) }
-            ol.priorities { @for step in card["steps"].items() { li { span { (ui::advice(page, step.text())) } } } }
+            h2 { span { (ui::label(&card.audience)) " staff" } " " (guide.title) }
+            p { (guide.summary) }
+            p.do-not.critical { strong { (card.do_not) } " " (guide.patient_safety) }
+            ol.priorities { @for step in &card.steps { li { span { (ui::advice(page, step)) } } } }
             footer {
                 h3 { "Contacts" @if !site.is_empty() { " at " (page.site_title(site)) } }
-                @if !guide["contacts"].items().is_empty() {
-                    (ui::contacts(&guide["contacts"]))
+                @if !staff.contacts.is_empty() {
+                    (ui::contacts(&staff.contacts))
                 } @else if site.is_empty() {
                     p.muted { "Choose a site to put its contacts on this card." }
                 } @else {

@@ -2,6 +2,11 @@
 
 use std::net::IpAddr;
 
+use wardmesh_common::time::Timestamp;
+use wardmesh_model::detection::findings::FindingView;
+use wardmesh_model::inventory::devices::{AddressView, DeviceDetail};
+use wardmesh_model::inventory::flows::PairView;
+
 use crate::pages::detection::findings;
 use crate::pages::{period, segmentation};
 use crate::prelude::*;
@@ -21,11 +26,11 @@ async fn holders(
     page: &Page,
     ip: &str,
     period: &Link,
-    pairs: &Value,
-) -> Result<Vec<Value>, Failure> {
+    pairs: &[PairView],
+) -> Result<Vec<DeviceDetail>, Failure> {
     let (list, mut holders) = (
         Link::api("/devices").with("ip", ip).with("site", page.site()).with("expand", "detail"),
-        Vec::<Value>::new(),
+        Vec::<DeviceDetail>::new(),
     );
     // An earlier inventory has no index, so it is read only for a period that the visitor chose.
     let is_chosen = period::NAMES.iter().any(|name| !page.query(name).is_empty());
@@ -33,38 +38,34 @@ async fn holders(
     let mut times = vec![until];
     times.extend(is_chosen.then(|| period.value("since")));
     for at in times {
-        holders
-            .extend_from_slice(page.take(list.clone().with("at", at), HOLDERS_MAX).await?.items());
+        holders.extend(page.take(list.clone().with("at", at), HOLDERS_MAX).await?.data);
     }
-    let hosts = pairs
-        .items()
-        .iter()
-        .flat_map(|pair| [&pair["client"], &pair["server"]])
-        .filter(|host| host["ip"] == ip);
-    for id in hosts.filter_map(|host| host["id"].as_str()) {
-        if holders.iter().all(|known| known["id"] != id) {
-            holders.extend(
-                Some(page.optional(Link::api("/devices").join(id)).await?).filter(Value::is_object),
-            );
+    let hosts =
+        pairs.iter().flat_map(|pair| [&pair.client, &pair.server]).filter(|host| host.ip == ip);
+    for id in hosts.filter_map(|host| host.id) {
+        let id = id.to_string();
+        if holders.iter().all(|known| known.device.id != id) {
+            holders.extend(page.optional::<DeviceDetail>(Link::api("/devices").join(id)).await?);
         }
     }
     let mut seen = std::collections::BTreeSet::new();
-    let end = ui::timestamp(&until.into());
-    let came_later =
-        |device: &Value| end.is_some() && ui::timestamp(&held(device, ip)["first_seen"]) > end;
-    holders.retain(|device| seen.insert(device["id"].plain()) && !came_later(device));
+    let end = until.parse::<Timestamp>().ok();
+    let came_later = |holder: &DeviceDetail| {
+        held(holder, ip).zip(end).is_some_and(|(held, end)| held.first_seen.0 > end)
+    };
+    holders.retain(|holder| seen.insert(holder.device.id.clone()) && !came_later(holder));
     Ok(holders)
 }
 
 /// A device's record of an address.
-fn held<'a>(device: &'a Value, ip: &str) -> &'a Value {
-    device["addresses"].items().iter().find(|one| one["ip"] == ip).unwrap_or(&Value::Null)
+fn held<'a>(holder: &'a DeviceDetail, ip: &str) -> Option<&'a AddressView> {
+    holder.addresses.iter().find(|one| one.ip == ip)
 }
 
 /// The terms for the findings in which the address took part during the period.
-fn finding_filter(ip: &str, period: &Link, pairs: &Value) -> String {
+fn finding_filter(ip: &str, period: &Link, since: Option<Time>) -> String {
     let mut terms = vec![crate::pages::lists::term("ip", ip)];
-    if let Some(since) = pairs["meta"]["since"].as_str() {
+    if let Some(since) = since {
         terms.push(format!("active:>={since}"));
     }
     if !period.value("until").is_empty() {
@@ -83,23 +84,24 @@ async fn show(page: Page, Path(ip): Path<String>) -> Reply {
         Link::api("/flows/pairs").with("site", page.site()).with("peer", &ip),
         "-30d",
     );
-    let pairs = page.list(source.clone().with("max_age", "5m")).await?;
-    let holders = holders(&page, &ip, &source, &pairs).await?;
-    let filter = finding_filter(&ip, &source, &pairs);
-    let found = page
+    let pairs: List<PairView> = page.list(source.clone().with("max_age", "5m")).await?;
+    let holders = holders(&page, &ip, &source, &pairs.data).await?;
+    let filter = finding_filter(&ip, &source, pairs.meta.since);
+    let found: List<FindingView> = page
         .take(findings::brief_source().with("site", page.site()).with("filter", &filter), 10)
         .await?;
-    let mut rows: Vec<_> = holders.iter().map(|device| (device, held(device, &ip))).collect();
-    rows.sort_by_cached_key(|(_, held)| std::cmp::Reverse(ui::timestamp(&held["last_seen"])));
+    let mut rows: Vec<_> =
+        holders.iter().map(|holder| (&holder.device, held(holder, &ip))).collect();
+    rows.sort_by_key(|(_, held)| std::cmp::Reverse(held.map(|held| held.last_seen)));
     let table = Table::new("Holders")
         .columns(&["Device", "Site", "MAC address", "From", "Until"])
         .empty("No holder was found", "An earlier holder without traffic below is found only if the chosen period starts or ends while it had the address.");
     let table = table.rows(rows, |(device, held)| html! {
-        td.name { (ui::device_link(device)) small { (ui::label(device["class"].or("unidentified"))) } }
-        td { (page.site_titles(&device["sites"])) }
-        td.mono { (ui::or_dash(device["macs"].plain())) }
-        td { (ui::time(&held["first_seen"])) }
-        td { (ui::time(&held["last_seen"])) }
+        td.name { (ui::device_link(Some(&device.id), &device.display_name)) small { (ui::label(device.class.or_text("unidentified"))) } }
+        td { (page.site_titles(&device.sites)) }
+        td.mono { (ui::or_dash(device.macs.join(", "))) }
+        td { (ui::time(held.map(|held| held.first_seen))) }
+        td { (ui::time(held.map(|held| held.last_seen))) }
     });
     let connections = Table::new("Connections")
         .empty("No sensor saw its traffic in this period", "")
@@ -108,9 +110,9 @@ async fn show(page: Page, Path(ip): Path<String>) -> Reply {
     page.render(Heading::new(&ip).lead("The devices that have used this address, and its traffic."), html! {
         (page.filters(&period::NAMES, period::fields(&page, "Last 30 days")))
         (ui::card("Holders", table))
-        @if !found.items().is_empty() {
-            (ui::card_with("Findings", html! { a href=(page.link("/findings").with("filter", &filter)) { "Show all" } }, findings::brief(&page, "Findings", "", &found)))
+        @if !found.data.is_empty() {
+            (ui::card_with("Findings", html! { a href=(page.link("/findings").with("filter", &filter)) { "Show all" } }, findings::brief(&page, "Findings", "", &found.data)))
         }
-        (ui::card("Connections", segmentation::hosts::table(&page, connections, &pairs)))
+        (ui::card("Connections", segmentation::hosts::table(&page, connections, &pairs.data)))
     })
 }

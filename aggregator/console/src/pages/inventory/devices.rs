@@ -89,6 +89,15 @@ fn section_with(page: &Page, actions: &Html, body: Html) -> Reply {
 }
 
 /// The vendor and model, as far as they are known.
-fn product(device: &Value) -> String {
-    format!("{} {}", device["vendor"].text(), device["model"].text()).trim().to_owned()
+fn product(vendor: &str, model: &str) -> String {
+    format!("{vendor} {model}").trim().to_owned()
+}
+
+/// The keyword of a flag, or `""` if it is not set.
+const fn yes_or_no(flag: Option<bool>) -> &'static str {
+    match flag {
+        Some(true) => "yes",
+        Some(false) => "no",
+        None => "",
+    }
 }

@@ -1,14 +1,15 @@
 //! The controls above a list: the filter's chips, the count, and the choice of groups and columns.
 
 use maud::ToHtml;
+use wardmesh_model::lists::{ListField, ListTerm};
 
 use super::{List, asks_for};
 use crate::pages::inventory::devices::RETIREMENT;
 use crate::prelude::*;
 
 /// The limit of a term about devices, if its answer depends on one.
-fn caveat(term: &Value) -> Option<&'static str> {
-    Some(match term["field"].text() {
+fn caveat(term: &ListTerm) -> Option<&'static str> {
+    Some(match term.field.as_str() {
         _ if asks_for(term, "state", "retired") || asks_for(term, "lifecycle", "retired") => {
             RETIREMENT
         }
@@ -21,12 +22,12 @@ fn caveat(term: &Value) -> Option<&'static str> {
 }
 
 /// Whether a term about `seen` selects the devices that were not seen lately, or never.
-fn selects_silence(term: &Value) -> bool {
-    let condition = term["text"].text().split_once(':').map_or("", |(_, value)| value);
+fn selects_silence(term: &ListTerm) -> bool {
+    let condition = term.text.split_once(':').map_or("", |(_, value)| value);
     let is_span = condition.ends_with(char::is_alphabetic);
     // A span counts back from now, and a date does not.
     let is_older = condition.starts_with(if is_span { '>' } else { '<' });
-    is_older != term["negated"].flag()
+    is_older != term.negated
 }
 
 /// The fields of a row, or of one of its related devices: each name with its label.
@@ -54,8 +55,8 @@ impl List<'_> {
             (form(&base, "filter-bar", html! {
                 (ui::icon("M4 6h16M7 12h10M10 18h4"))
                 @for term in self.terms().iter().filter(|_| !is_text) {
-                    a.chip.negated[term["negated"].flag()] href=(self.refined(|one| one == term, "")) {
-                        span.sr-only { "Remove filter " } (term["label"].text()) " " b { (term["words"].text()) }
+                    a.chip.negated[term.negated] href=(self.refined(|one| one.text == term.text, "")) {
+                        span.sr-only { "Remove filter " } (term.label) " " b { (term.words) }
                     }
                 }
                 div.entry {
@@ -83,7 +84,7 @@ impl List<'_> {
         let of_devices = self.terms().iter().filter(|_| self.kind.name == "devices");
         let mut caveats = Vec::from_iter(of_devices.filter_map(caveat));
         caveats.dedup();
-        let is_by_day = self.summary()["group"].items().iter().any(|one| one["name"] == "time");
+        let is_by_day = self.summary().group.iter().any(|one| one.name == "time");
         caveats.extend(is_by_day.then_some(
             "A connection stands under the day on which it was last seen, with its traffic of the whole period.",
         ));
@@ -95,7 +96,7 @@ impl List<'_> {
                 div.row { (self.group_menu(&sets)) (self.column_menu(&sets)) @if self.kind.is_part { (self.export_menu()) } }
             }
             (self.correction())
-            @for text in self.summary()["limits"].items() { small { (self.page.prose(text.text())) } }
+            @for text in &self.summary().limits { small { (self.page.prose(text)) } }
             @if self.filters_by("exposed") { p { (ui::gap(self.page.link("/coverage"), "Unchecked devices may be vulnerable too")) } }
             @for text in caveats { small { (text) } }
         }
@@ -109,15 +110,14 @@ impl List<'_> {
     }
 
     /// A list's common fields in their order, and its other ones by label.
-    fn ranked_fields(&self, list: &str) -> (Vec<&Value>, Vec<&Value>) {
-        let Some(schema) = self.schemas.items().iter().find(|one| one["name"] == list) else {
+    fn ranked_fields(&self, list: &str) -> (Vec<&ListField>, Vec<&ListField>) {
+        let Some(schema) = self.schemas.iter().find(|one| one.name == list) else {
             return Default::default();
         };
-        let rank =
-            |field: &Value| schema["common"].items().iter().position(|name| *name == field["name"]);
-        let offered = schema["fields"].items().iter().filter(|field| !field["superseded"].flag());
+        let rank = |field: &ListField| schema.common.iter().position(|name| *name == field.name);
+        let offered = schema.fields.iter().filter(|field| field.superseded != Some(true));
         let mut fields = Vec::from_iter(offered);
-        fields.sort_by_cached_key(|field| (rank(field), field["label"].text().to_lowercase()));
+        fields.sort_by_cached_key(|field| (rank(field), field.label.to_lowercase()));
         fields.into_iter().partition(|field| rank(field).is_some())
     }
 
@@ -125,14 +125,15 @@ impl List<'_> {
         let (common, others) = self.ranked_fields(self.kind.name);
         let own = [&common[..], &others].concat();
         let (common_of_devices, others_of_devices) = self.ranked_fields("devices");
-        let related = own.iter().filter(|field| field["type"] == "device").map(|head| {
-            let all = common_of_devices.iter().chain(&others_of_devices).map(|field| {
-                (format!("{}.{}", head["name"].text(), field["name"].text()), field["label"].text())
-            });
+        let related = own.iter().filter(|field| field.kind == "device").map(|head| {
+            let all = common_of_devices
+                .iter()
+                .chain(&others_of_devices)
+                .map(|field| (format!("{}.{}", head.name, field.name), field.label.as_str()));
             FieldSet {
-                title: head["label"].text(),
+                title: &head.label,
                 fields: all
-                    .filter(|(name, _)| own.iter().all(|field| field["name"] != **name))
+                    .filter(|(name, _)| own.iter().all(|field| field.name != *name))
                     .collect(),
             }
         });
@@ -141,36 +142,36 @@ impl List<'_> {
                 title,
                 fields: fields
                     .into_iter()
-                    .map(|field| (field["name"].plain(), field["label"].text()))
+                    .map(|field| (field.name.clone(), field.label.as_str()))
                     .collect(),
             });
         sets.into_iter().chain(related).collect()
     }
 
     fn group_menu(&self, sets: &[FieldSet<'_>]) -> Html {
-        let chosen = self.summary()["group"].items();
+        let chosen = &self.summary().group;
         let selects = html! {
             @for (at, label) in ["Group by", "Then by"].into_iter().enumerate() {
                 label.field { span { (label) } select name="group" {
                     option value="" { "Nothing" }
                     @for set in sets { optgroup label=(set.title) { @for (name, label) in &set.fields {
-                        option value=(name) selected[chosen.get(at).is_some_and(|one| one["name"] == **name)] { (label) }
+                        option value=(name) selected[chosen.get(at).is_some_and(|one| one.name == *name)] { (label) }
                     } } }
                 } }
             }
             button { "Group" }
         };
         html! { details.menu.panel {
-            summary.button.quiet { (ui::icon("M4 6h16M9 10h11M4 15h16M9 19h11")) "Group by" @for field in chosen { " " b { (field["label"].text()) } } }
+            summary.button.quiet { (ui::icon("M4 6h16M9 10h11M4 15h16M9 19h11")) "Group by" @for field in chosen { " " b { (field.label) } } }
             div { (form(&self.here().without("group"), "form", selects)) }
         } }
     }
 
     fn column_menu(&self, sets: &[FieldSet<'_>]) -> Html {
-        let shown = self.summary()["columns"].items();
+        let shown = &self.summary().columns;
         let others = |set: &FieldSet<'_>| {
             html! {
-                @for (name, label) in set.fields.iter().filter(|(name, _)| shown.iter().all(|one| one["name"] != **name)) {
+                @for (name, label) in set.fields.iter().filter(|(name, _)| shown.iter().all(|one| one.name != *name)) {
                     (Field::new("columns", label).value(name).checkbox(false))
                 }
             }
@@ -179,7 +180,7 @@ impl List<'_> {
             button { "Show columns" }
             fieldset.choices {
                 legend.sr-only { "Columns" }
-                @for one in shown.iter().skip(1) { (Field::new("columns", one["label"].text()).value(one["name"].text()).checkbox(true)) }
+                @for one in shown.iter().skip(1) { (Field::new("columns", &one.label).value(&one.name).checkbox(true)) }
                 (others(&sets[0]))
             }
             @for set in &sets[1..] { fieldset.choices { legend { (set.title) } (others(set)) } }

@@ -3,11 +3,13 @@
 use axum::body::Body;
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
+use wardmesh_model::lists::{ListField, ListPage, ListRow};
 
-use super::{DEVICES, Kind, List, Part};
-use crate::api::Visitor;
-use crate::export::{BATCH_ROWS, attachment, csv_lines};
+use super::{DEVICES, Kind, List, Part, values, words};
+use crate::api::{Answer, Visitor};
+use crate::export::{BATCH_ROWS, attachment, batches, csv_lines};
 use crate::prelude::*;
+use crate::text::plain;
 
 pub(crate) struct Csv {
     pub(crate) total: u64,
@@ -16,7 +18,7 @@ pub(crate) struct Csv {
 
 impl List<'_> {
     pub(in crate::pages) fn export_menu(&self) -> Html {
-        let address = self.part.query(&self.here().with("tz", self.summary()["tz"].text()));
+        let address = self.part.query(&self.here().with("tz", &self.summary().tz));
         let (file, records) = match self.kind.name {
             "devices" => (
                 Link::console("/devices/export"),
@@ -53,25 +55,32 @@ fn as_text(cell: String) -> String {
 }
 
 /// The screen's columns, and the fields of its groups.
-fn columns(summary: &Value) -> Vec<Value> {
-    let mut all = Vec::<Value>::new();
-    for field in summary["columns"].items().iter().chain(summary["group"].items()) {
+fn columns(shown: Vec<ListField>, group: Vec<ListField>) -> Vec<ListField> {
+    let mut all = Vec::<ListField>::new();
+    for field in shown.into_iter().chain(group) {
         // The screen marks a score that rests on an incomplete check, so the file does too.
-        let check = (field["name"] == "risk").then(
-            || json!({ "name": "assessment", "label": "Vulnerability check", "type": "raw" }),
-        );
-        for one in [field.clone()].into_iter().chain(check) {
-            all.extend(all.iter().all(|known| known["name"] != one["name"]).then_some(one));
+        let check = (field.name == "risk").then(|| ListField {
+            name: "assessment".to_owned(),
+            label: "Vulnerability check".to_owned(),
+            kind: "raw".to_owned(),
+            choices: Vec::new(),
+            superseded: None,
+        });
+        for one in [field].into_iter().chain(check) {
+            if all.iter().all(|known| known.name != one.name) {
+                all.push(one);
+            }
         }
     }
     all
 }
 
-fn cell(row: &Value, column: &Value) -> String {
-    let name = column["name"].text();
-    match (column["type"].text(), row["cells"][name].plain()) {
-        ("number" | "bytes" | "score" | "raw", _) => row["values"][name].plain(),
-        (_, words) if words.is_empty() && column["label"] == "Class" => "Unidentified".to_owned(),
+fn cell(row: &ListRow, column: &ListField) -> String {
+    match (column.kind.as_str(), words(row, &column.name)) {
+        ("number" | "bytes" | "score" | "raw", _) => {
+            Vec::from_iter(values(row, &column.name).iter().map(plain)).join(", ")
+        }
+        (_, words) if words.is_empty() && column.label == "Class" => "Unidentified".to_owned(),
         (_, words) => as_text(words),
     }
 }
@@ -84,26 +93,20 @@ pub(crate) async fn csv(page: &Page, kind: &Kind, address: &Link) -> Result<Csv,
         .without("nested")
         .with("with", kind.further_fields)
         .with("max_age", kind.max_age);
-    let first = visitor.take(source.clone(), BATCH_ROWS).await?;
-    let summary = &first["summary"];
-    let total = summary["total"].number();
-    let columns = columns(summary);
-    let headings = columns.iter().map(|one| match one["type"].text() {
-        "time" => format!("{} ({})", one["label"].text(), summary["tz"].text()),
-        "bytes" => format!("{} (bytes)", one["label"].text()),
-        _ => one["label"].plain(),
+    let first = Answer(visitor.take_json(source.clone(), BATCH_ROWS).await?);
+    let ListPage { data, summary, page, .. } = first.read()?;
+    let columns = columns(summary.columns, summary.group);
+    let headings = columns.iter().map(|one| match one.kind.as_str() {
+        "time" => format!("{} ({})", one.label, summary.tz),
+        "bytes" => format!("{} (bytes)", one.label),
+        _ => one.label.clone(),
     });
     // Excel needs the byte order mark to read UTF-8.
     let head = ["\u{feff}".into(), csv_lines([headings.collect()])?].concat();
-    let rows = crate::export::batches(visitor, source, first).map(move |list| {
-        csv_lines(
-            list?
-                .items()
-                .iter()
-                .map(|row| columns.iter().map(|column| cell(row, column)).collect()),
-        )
+    let rows = batches(visitor, source, data, page.next).map(move |rows| {
+        csv_lines(rows?.iter().map(|row| columns.iter().map(|column| cell(row, column)).collect()))
     });
-    Ok(Csv { total, batches: stream::iter([Ok(head)]).chain(rows).boxed() })
+    Ok(Csv { total: summary.total as u64, batches: stream::iter([Ok(head)]).chain(rows).boxed() })
 }
 
 async fn file(page: &Page, kind: &Kind, address: &Link) -> Reply {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
+use wardmesh_model::lists::{ListPage, ListSummary};
 
 use super::{Kind, OF_THE_PAGE, filter_of, with_columns};
 use crate::prelude::*;
@@ -97,29 +98,25 @@ impl Part {
         page: &Page,
         address: &Link,
         further: impl FnOnce(Link) -> Link,
-    ) -> Result<Value, Failure> {
+    ) -> Result<ListPage, Failure> {
         let zone = if address.value("tz").is_empty() { page.zone() } else { "" };
         let source = self.kind.source(&self.query(address));
-        let mut answer =
+        let mut answer: ListPage =
             page.get(further(source.with("tz", zone).with("max_age", self.kind.max_age))).await?;
-        if let Some(summary) = answer.get_mut("summary").filter(|_| !self.term.is_empty()) {
-            self.hide_own_term(summary);
+        if !self.term.is_empty() {
+            self.hide_own_term(&mut answer.summary);
         }
         Ok(answer)
     }
 
     /// Removes its term, which is the last, and a column that the API puts before its first.
-    fn hide_own_term(&self, summary: &mut Value) {
-        if let Some(terms) = summary["terms"].as_array_mut() {
-            terms.pop();
+    fn hide_own_term(&self, summary: &mut ListSummary) {
+        summary.terms.pop();
+        if let Some(corrected) = &mut summary.corrected {
+            corrected.truncate(corrected.trim_end_matches(&self.term).trim_end().len());
         }
-        if let Some(corrected) = summary["corrected"].as_str() {
-            summary["corrected"] = corrected.trim_end_matches(&self.term).trim_end().into();
-        }
-        if let Some(columns) = summary["columns"].as_array_mut() {
-            let first = columns.iter().position(|column| column["name"] == self.first_column());
-            columns.drain(..first.unwrap_or_default());
-        }
+        let first = summary.columns.iter().position(|column| column.name == self.first_column());
+        summary.columns.drain(..first.unwrap_or_default());
     }
 
     /// The answer to the filter bar, if the request is for suggestions.
@@ -130,7 +127,7 @@ impl Part {
         let typed = |link: Link| link.with("suggest", format!("{} ", page.query("typed")));
         let answer = self.fetch(page, &self.address(page), typed).await;
         Some(answer.map(|answer| {
-            ([(CONTENT_TYPE, "application/json")], answer["summary"]["suggestions"].to_string())
+            ([(CONTENT_TYPE, "application/json")], json!(answer.summary.suggestions).to_string())
                 .into_response()
         }))
     }

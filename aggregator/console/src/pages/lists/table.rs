@@ -1,18 +1,22 @@
 //! A list's rows under their groups.
 
-use super::List;
+use wardmesh_model::inventory::device_row::Assessment;
+use wardmesh_model::lists::{ListField, ListGroup, ListRow};
+
+use super::cells::chosen;
+use super::{List, words};
 use crate::prelude::*;
 
-fn is_number(column: &Value) -> bool {
-    matches!(column["type"].text(), "number" | "bytes")
+fn is_number(column: &ListField) -> bool {
+    matches!(column.kind.as_str(), "number" | "bytes")
 }
 
 impl List<'_> {
     /// With `checkbox`, each row has one of that name.
     pub(in crate::pages) fn table(&self, checkbox: Option<&str>) -> Html {
-        let rows = self.answer.items();
-        let columns = self.summary()["columns"].items();
-        let next = self.answer["page"]["next"].as_str();
+        let rows = self.rows();
+        let columns = &self.summary().columns;
+        let next = self.answer.as_ref().and_then(|answer| answer.page.next.as_deref());
         let is_later = !self.page.query("cursor").is_empty();
         let is_paged = is_later || next.is_some();
         // A cursor belongs to the query as it was asked.
@@ -30,7 +34,7 @@ impl List<'_> {
                             @for column in columns { (self.heading(column)) }
                             @for one in &self.supplements { th scope="col" { (one.label) } }
                         } }
-                        @for group in rows.chunk_by(|a, b| a["group"] == b["group"]) { tbody {
+                        @for group in rows.chunk_by(|a, b| a.group == b.group) { tbody {
                             (self.group_row(&group[0], checkbox.is_some()))
                             @for row in group { (self.row(row, checkbox)) }
                         } }
@@ -43,10 +47,10 @@ impl List<'_> {
     }
 
     fn has_unchecked_risk(&self) -> bool {
-        let is_unchecked = |row: &Value| {
-            row["values"]["assessment"][0].as_str().is_some_and(|word| word != "checked")
+        let is_unchecked = |row: &ListRow| {
+            chosen::<Assessment>(row, "assessment").is_some_and(|one| one != Assessment::Checked)
         };
-        self.shows_column("risk") && self.answer.items().iter().any(is_unchecked)
+        self.shows_column("risk") && self.rows().iter().any(is_unchecked)
     }
 
     fn empty(&self) -> Html {
@@ -56,8 +60,8 @@ impl List<'_> {
         };
         if self.kind.name != "people"
             && !self.kind.is_part
-            && self.page.sites.items().iter().all(|site| site["last_event"].is_null())
-            && self.terms().iter().all(|term| term["text"] == self.kind.default_term)
+            && self.page.sites.data.iter().all(|site| site.last_event.is_none())
+            && self.terms().iter().all(|term| term.text == self.kind.default_term)
         {
             return ui::empty(
                 "No traffic has arrived yet",
@@ -74,72 +78,70 @@ impl List<'_> {
         )
     }
 
-    fn heading(&self, column: &Value) -> Html {
-        let name = column["name"].text();
-        let current = self.summary()["sort"].text().split(',').next().unwrap_or_default();
+    fn heading(&self, column: &ListField) -> Html {
+        let name = column.name.as_str();
+        let current = self.summary().sort.split(',').next().unwrap_or_default();
         let descends_first =
-            is_number(column) || matches!(column["type"].text(), "score" | "level" | "time");
+            is_number(column) || matches!(column.kind.as_str(), "score" | "level" | "time");
         let (order, descends) = match current.strip_suffix(name) {
             Some("") => (Some("ascending"), true),
             Some("-") => (Some("descending"), false),
             _ => (None, descends_first),
         };
         let link = self.here().with("sort", format!("{}{name}", if descends { "-" } else { "" }));
-        html! { th.num[is_number(column)] scope="col" aria-sort=[order] { a.sort href=(link) { (column["label"].text()) } } }
+        html! { th.num[is_number(column)] scope="col" aria-sort=[order] { a.sort href=(link) { (column.label) } } }
     }
 
-    fn row(&self, row: &Value, checkbox: Option<&str>) -> Html {
-        let columns = self.summary()["columns"].items();
-        let words = |column: &Value| row["cells"][column["name"].text()].plain();
+    fn row(&self, row: &ListRow, checkbox: Option<&str>) -> Html {
+        let columns = &self.summary().columns;
+        let words = |column: &ListField| words(row, &column.name);
         html! { tr {
             @if let Some(name) = checkbox {
-                @if row["finding"]["read_only"] == true { td.select {} } @else { (ui::select_cell(name, row["id"].text(), &words(&self.summary()["columns"][0]))) }
+                @if self.findings.get(&row.id).is_some_and(|finding| finding.read_only) { td.select {} } @else { (ui::select_cell(name, &row.id, &columns.first().map_or_default(words))) }
             }
             @for (at, column) in columns.iter().enumerate() {
-                @let is_room = column["label"] == "Location" && !words(column).is_empty();
-                td.first[at == 0].room[is_room].num[is_number(column)] title=[(at > 0).then(|| words(column))] data-label=(column["label"].text()) { (ui::or_dash(self.cell(row, column))) }
+                @let is_room = column.label == "Location" && !words(column).is_empty();
+                td.first[at == 0].room[is_room].num[is_number(column)] title=[(at > 0).then(|| words(column))] data-label=(column.label) { (ui::or_dash(self.cell(row, column))) }
             }
-            @for one in &self.supplements { td.supplement data-label=(one.label) { (ui::or_dash(one.cells.get(row["id"].text()).cloned().unwrap_or_default())) } }
+            @for one in &self.supplements { td.supplement data-label=(one.label) { (ui::or_dash(one.cells.get(&row.id).cloned().unwrap_or_default())) } }
         } }
     }
 
-    fn group_name(&self, group: &Value) -> String {
-        let fields = group["words"].items().iter().zip(self.summary()["group"].items());
-        let names = fields.map(|(words, field)| match (words.text(), field["type"].text()) {
-            ("", _) => format!("{}: none", field["label"].text()),
-            (words, "number" | "flag") => format!("{}: {words}", field["label"].text()),
+    fn group_name(&self, group: &ListGroup) -> String {
+        let fields = group.words.iter().zip(&self.summary().group);
+        let names = fields.map(|(words, field)| match (words.as_str(), field.kind.as_str()) {
+            ("", _) => format!("{}: none", field.label),
+            (words, "number" | "flag") => format!("{}: {words}", field.label),
             (words, _) => words.to_owned(),
         });
         Vec::from_iter(names).join(" · ")
     }
 
-    fn group_link(&self, group: &Value) -> Link {
-        self.refined(|_| false, group["filter"].text()).without("group")
+    fn group_link(&self, group: &ListGroup) -> Link {
+        self.refined(|_| false, &group.filter).without("group")
     }
 
-    fn group_row(&self, first: &Value, is_selectable: bool) -> Html {
-        let Some(group) =
-            self.summary()["groups"].items().iter().find(|one| one["filter"] == first["group"])
-        else {
+    fn group_row(&self, first: &ListRow, is_selectable: bool) -> Html {
+        let Some(group) = self.summary().groups.iter().find(|one| one.filter == first.group) else {
             return Html::default();
         };
         let name = self.group_name(group);
         html! { tr.group {
             @if is_selectable { td.select { input type="checkbox" data-select-all aria-label={ "Select " (name) }; } }
-            th scope="rowgroup" colspan=(self.summary()["columns"].items().len() + self.supplements.len()) {
-                (name) " " a href=(self.group_link(group)) { (ui::plural(group["count"].number(), self.kind.noun)) }
-                @if let Some(bytes) = group["bytes"].as_u64() { " " small.inline { (ui::bytes(bytes)) } }
+            th scope="rowgroup" colspan=(self.summary().columns.len() + self.supplements.len()) {
+                (name) " " a href=(self.group_link(group)) { (ui::plural(group.count, self.kind.noun)) }
+                @if let Some(bytes) = group.bytes { " " small.inline { (ui::bytes(bytes)) } }
             }
         } }
     }
 
     /// The groups at a glance, if their rows take several pages.
     fn largest_groups(&self) -> Html {
-        let groups = self.summary()["groups"].items();
-        let others = self.summary()["group_count"].number().saturating_sub(groups.len() as u64);
+        let groups = &self.summary().groups;
+        let others = self.summary().group_count.saturating_sub(groups.len());
         html! { @if !groups.is_empty() { nav.groups aria-label="Largest groups" {
             @for group in groups {
-                a href=(self.group_link(group)) { (self.group_name(group)) " " strong { (group["bytes"].as_u64().map_or_else(|| ui::number(group["count"].number()), ui::bytes)) } }
+                a href=(self.group_link(group)) { (self.group_name(group)) " " strong { (group.bytes.map_or_else(|| ui::number(group.count), ui::bytes)) } }
             }
             @if others > 0 { small { "and " (ui::plural(others, "smaller group")) } }
         } } }

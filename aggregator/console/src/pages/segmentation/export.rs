@@ -1,6 +1,7 @@
 //! A policy as rules for a firewall, switch or IPS.
 
 use axum::body::{Body, Bytes, to_bytes};
+use wardmesh_model::segmentation::policies::PolicyView;
 
 use super::policy;
 use crate::pages::parts;
@@ -36,7 +37,7 @@ async fn rules(page: &Page, name: &str, revision: &str, is_header: bool) -> Resu
 }
 
 pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
-    let policy = page.get(policy::api(&name)).await?;
+    let policy: PolicyView = page.get(policy::api(&name)).await?;
     let result = match page.query("format") {
         "" => html! {},
         _ => preview(&page, &policy)
@@ -68,17 +69,17 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
     )
 }
 
-async fn preview(page: &Page, policy: &Value) -> Result<Html, Failure> {
-    let latest = policy["revision"].number();
+async fn preview(page: &Page, policy: &PolicyView) -> Result<Html, Failure> {
+    let latest = policy.revision;
     let approved = policy::exportable(page, policy).filter(|_| page.query("enforce") == "true");
     let revision = approved.unwrap_or(latest).to_string();
     // Unless it is named, the API refuses a revision that was rolled back.
     let named = if approved.is_some() { "" } else { &revision };
-    let body = rules(page, policy["name"].text(), named, false).await?;
+    let body = rules(page, &policy.name, named, false).await?;
     let text = to_bytes(body, usize::MAX).await.map_err(Failure::internal)?;
     let mut header = Bytes::new();
     if matches!(page.query("format"), "edl" | "ise-dacl" | "mud") {
-        let body = rules(page, policy["name"].text(), &revision, true).await?;
+        let body = rules(page, &policy.name, &revision, true).await?;
         header = to_bytes(body, usize::MAX).await.map_err(Failure::internal)?;
     }
     let download = page
@@ -97,7 +98,7 @@ async fn preview(page: &Page, policy: &Value) -> Result<Html, Failure> {
         html! {
             @if page.query("enforce") == "true" || matches!(page.query("format"), "edl" | "mud") { (parts::patient_safety(policy::SAFETY)) }
             @if approved.is_some_and(|number| number != latest) { p { "This is revision " (revision) ", because revision " (latest) " is not approved yet." } }
-            (parts::bullets(page, &String::from_utf8_lossy(&header).lines().collect()))
+            (parts::bullets(page, &String::from_utf8_lossy(&header).lines().map(str::to_owned).collect::<Vec<_>>()))
             // A shortened rule set must never be there to copy.
             @if text.len() > PREVIEW_BYTES_MAX {
                 p { "The file has " (ui::bytes(text.len() as u64)) ", which is too long to show here." }

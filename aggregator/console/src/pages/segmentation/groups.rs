@@ -1,5 +1,7 @@
 //! The device groups that firewalls and NAC servers fetch.
 
+use wardmesh_model::segmentation::groups::GroupView;
+
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -20,27 +22,27 @@ fn filter(query: &str) -> String {
 }
 
 async fn list(page: Page) -> Reply {
-    let (groups, here) =
-        (page.list(Link::api("/groups")).await?, Link::console("/segmentation/groups"));
+    let groups: List<GroupView> = page.list(Link::api("/groups")).await?;
+    let here = Link::console("/segmentation/groups");
     let may_change = page.may("POST", "/groups");
     let table = Table::new("Device groups")
         .columns(&["Group", "Members", "Last fetched", "Token expires", "Actions"])
         .empty("No device groups yet", "A firewall or NAC server can fetch a group, and apply its own rules to the members.")
         .paged(&page, &groups)
-        .rows(groups.items(), |group| html! {
-            @let name = group["name"].text();
-            td { strong { (name) } small { (parts::scope(&page, &group["site"])) } small.anywhere { (group["feed_url"].text()) } }
+        .rows(&groups.data, |group| html! {
+            @let name = &group.name;
+            td { strong { (name) } small { (parts::scope(&page, group.site.as_slice())) } small.anywhere { (group.feed_url) } }
             td {
-                @if let Some(policy) = group["policy"].as_str() { a href=(page.link("/policies").join(policy)) { (policy) } }
-                @else { (filter(group["filter"].text())) ": " (ui::plural(group["devices"].number(), "device")) ", " (ui::number(group["joining"].number())) " joining" }
-                @if let Some(problem) = group["problem"].as_str() { " " (ui::status("failing")) small { (page.prose(problem)) "." } }
-                @else { small { (group["notice"].text()) } }
+                @if let Some(policy) = &group.policy { a href=(page.link("/policies").join(policy)) { (policy) } }
+                @else { (filter(group.filter.text())) ": " (ui::plural(group.devices.unwrap_or(0), "device")) ", " (ui::number(group.joining.unwrap_or(0))) " joining" }
+                @if let Some(problem) = &group.problem { " " (ui::status("failing")) small { (page.prose(problem)) "." } }
+                @else { small { (group.notice) } }
             }
             td {
-                @if group["fetched_at"].is_null() { (ui::badge(Tone::Medium, "Never")) }
-                @else { (ui::ago(&page, &group["fetched_at"])) small { (group["fetched_by"].text()) } }
+                @if group.fetched_at.is_none() { (ui::badge(Tone::Medium, "Never")) }
+                @else { (ui::ago(&page, group.fetched_at)) small { (group.fetched_by.text()) } }
             }
-            td { (ui::ago(&page, &group["until"])) }
+            td { (ui::ago(&page, group.until)) }
             td { @if may_change { div.row {
                 (parts::action(&page, here.clone().join(name).join("renew"), "Renew", ""))
                 (parts::action(&page, here.clone().join(name).join("delete"), "Delete", "A firewall may stop enforcing a list that it cannot fetch. Delete the group?"))
@@ -65,19 +67,20 @@ async fn list(page: Page) -> Reply {
 }
 
 async fn create(page: Page, form: Form) -> Reply {
-    let group = page
+    let group: GroupView = page
         .send(
             "POST",
             Link::api("/groups"),
             &parts::filled(&form, &["name", "site", "policy", "filter"]),
         )
-        .await?;
-    let advice = html! { "Give it to the firewall as the password for " code { (group["feed_url"].text()) } ", with any user name. "
-        @if group["devices"] == 0 && group["joining"] == 0 { strong { "No device matches its filter now." } }
+        .await?
+        .read()?;
+    let advice = html! { "Give it to the firewall as the password for " code { (group.feed_url) } ", with any user name. "
+        @if group.devices == Some(0) && group.joining == Some(0) { strong { "No device matches its filter now." } }
     };
     page.render(
         "Device group created",
-        parts::shown_once(&page, "Token", group["token"].text(), advice),
+        parts::shown_once(&page, "Token", group.token.text(), advice),
     )
 }
 

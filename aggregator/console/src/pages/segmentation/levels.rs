@@ -1,5 +1,9 @@
 //! A policy's levels, and the needs that its history lacks.
 
+use wardmesh_model::segmentation::policies::simulate::PolicySimulation;
+use wardmesh_model::segmentation::policies::{PolicyView, RolloutView};
+use wardmesh_model::sets::{NeedStatus, PolicyLevel};
+
 use crate::prelude::*;
 
 /// The first two suit networks.
@@ -9,50 +13,47 @@ pub(super) const CHOICES: [(&str, &str); 3] = [
     ("services", "Services: only the connections that were seen"),
 ];
 
-/// The rows of one list of every site of a simulation.
-fn rows<'a>(result: &'a Value, list: &'a str) -> impl Iterator<Item = (&'a Value, &'a Value)> {
-    result["sites"]
-        .items()
-        .iter()
-        .flat_map(move |site| site[list].items().iter().map(move |row| (site, row)))
-}
-
-pub(super) fn comparison(page: &Page, policy: &Value, result: &Value) -> Html {
-    let mut compared: Vec<_> = rows(result, "levels").collect();
-    compared.sort_by_key(|(site, one)| (site["site"].text(), one["level"] != "contain"));
+pub(super) fn comparison(page: &Page, policy: &PolicyView, result: &PolicySimulation) -> Html {
+    let sites = || result.sites.iter();
+    let mut compared: Vec<_> =
+        sites().flat_map(|site| site.levels.iter().map(move |one| (&site.site, one))).collect();
+    compared.sort_by_key(|(site, one)| (*site, one.level != PolicyLevel::Contain));
+    let needed: Vec<_> = sites()
+        .flat_map(|site| site.review.needs.iter().map(move |one| (&site.site, one)))
+        .collect();
     let levels = Table::new("Levels").columns(&["Site", "Level", "Blocks"]).numbers(&[
         "Hosts that can reach the devices",
         "Connections blocked",
         "Open questions",
     ]);
-    let levels = levels.rows(compared, |(site, one)| html! {
-        td { (page.site_title(site["site"].text())) }
-        td { (ui::label(one["level"].text())) @if one["level"] == policy["level"] { " " (ui::badge(Tone::Info, "This policy")) } }
-        td { (ui::sentence(one["blocks"].text())) }
-        td.num { (ui::number(one["hosts_after"].number())) " of " (ui::number(one["hosts_before"].number())) }
-        td.num { (ui::number(one["blocked"].number())) }
-        td.num { (one["open_needs"].items().len()) }
+    let levels = levels.rows(&compared, |(site, one)| html! {
+        td { (page.site_title(site)) }
+        td { (ui::label(one.level.as_str())) @if Some(one.level) == policy.level { " " (ui::badge(Tone::Info, "This policy")) } }
+        td { (ui::sentence(&one.blocks)) }
+        td.num { (ui::number(one.hosts_after)) " of " (ui::number(one.hosts_before)) }
+        td.num { (ui::number(one.blocked)) }
+        td.num { (one.open_needs.len()) }
     });
-    let needs = Table::new("Needs").columns(&["Site", "Need", "Status"]).rows(rows(result, "needs"), |(site, one)| html! {
-        td { (page.site_title(site["site"].text())) }
-        td { (page.prose(one["question"].text())) small { (one["source"].text()) } }
+    let needs = Table::new("Needs").columns(&["Site", "Need", "Status"]).rows(&needed, |(site, one)| html! {
+        td { (page.site_title(site)) }
+        td { (page.prose(&one.question)) small { (one.source) } }
         td {
-            (ui::badge(if one["status"] == "open" { Tone::Medium } else { Tone::Good }, ui::label(one["status"].text())))
-            @if !one["hosts"].items().is_empty() { small { "Other devices get this from " (one["hosts"].plain()) } }
+            (ui::badge(if one.status == NeedStatus::Open { Tone::Medium } else { Tone::Good }, ui::label(one.status.as_str())))
+            @if !one.hosts.is_empty() { small { "Other devices get this from " (one.hosts.join(", ")) } }
         }
     });
     html! {
-        @if rows(result, "levels").next().is_some() { (ui::card("The levels", levels)) }
-        @if rows(result, "needs").next().is_some() { (ui::card("What these devices may need", needs)) }
+        @if !compared.is_empty() { (ui::card("The levels", levels)) }
+        @if !needed.is_empty() { (ui::card("What these devices may need", needs)) }
     }
 }
 
-pub(super) fn count_open(site: &Value) -> u64 {
-    site["needs"].items().iter().filter(|one| one["answer"] == "open").count() as u64
+pub(super) fn count_open(site: &RolloutView) -> usize {
+    site.needs.iter().filter(|one| one.answer == "open").count()
 }
 
 /// A badge if any of some sites has an open question.
-pub(super) fn open_questions<'a>(sites: impl Iterator<Item = &'a Value>) -> Html {
+pub(super) fn open_questions<'a>(sites: impl Iterator<Item = &'a RolloutView>) -> Html {
     let most = sites.map(count_open).max().unwrap_or(0);
     html! { @if most > 0 { (ui::badge(Tone::Medium, ui::plural(most, "open question"))) } }
 }

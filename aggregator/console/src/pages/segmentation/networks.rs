@@ -1,5 +1,9 @@
 //! The first step of segmentation: one policy for a site's clinical networks.
 
+use wardmesh_model::inventory::networks::NetworkView;
+use wardmesh_model::segmentation::policies::{CoveredNetworks, PolicyView};
+use wardmesh_model::sets::PolicyLevel;
+
 use super::{levels, policy};
 use crate::pages::parts;
 use crate::prelude::*;
@@ -9,36 +13,36 @@ pub(in crate::pages) const TITLE: &str = "Contain your clinical networks";
 /// A site's clinical networks, and the policy that covers some of its networks already.
 struct Choice<'a> {
     site: &'a str,
-    networks: Vec<&'a Value>,
-    policy: Option<&'a Value>,
+    networks: Vec<&'a NetworkView>,
+    policy: Option<&'a PolicyView>,
 }
 
 /// The networks and exceptions of a policy at a site.
-fn covered_at<'a>(policy: &'a Value, site: &str) -> Option<&'a Value> {
-    policy["networks"].items().iter().find(|one| one["site"] == site)
+fn covered_at<'a>(policy: &'a PolicyView, site: &str) -> Option<&'a CoveredNetworks> {
+    policy.networks.iter().find(|one| one.site == site)
 }
 
 impl Choice<'_> {
     fn form(&self, page: &Page) -> Html {
         let covered = self.policy.and_then(|one| covered_at(one, self.site));
-        let prefixes = covered.map_or(&[][..], |one| one["prefixes"].items());
-        let is_listed = |prefix: &&Value| self.networks.iter().any(|one| one["prefix"] == **prefix);
+        let prefixes = covered.map_or(&[][..], |one| &one.prefixes);
+        let is_listed = |prefix: &str| self.networks.iter().any(|one| one.prefix == prefix);
         let name =
-            self.policy.map_or_else(|| format!("wards-{}", self.site), |one| one["name"].plain());
-        let level = self.policy.map_or("contain", |one| one["level"].text());
-        let exceptions = covered.map(|one| one["except"].plain()).unwrap_or_default();
+            self.policy.map_or_else(|| format!("wards-{}", self.site), |one| one.name.clone());
+        let level = self.policy.map_or("contain", |one| one.level.map_or("", PolicyLevel::as_str));
+        let exceptions = covered.map_or_default(|one| one.except.join(", "));
         page.form(Link::console("/segmentation/networks"), html! {
             (ui::hidden("name", name))
             (ui::hidden("site", self.site))
             fieldset.choices {
-                legend { "Networks at " (page.site_title(self.site)) }
+                legend { "Networks at " (page.site_title(&self.site)) }
                 @for one in &self.networks {
-                    @let prefix = one["prefix"].text();
-                    @let label = format!("{} {prefix}", one["name"].text());
-                    (Field::new("network", label.trim()).value(prefix).checkbox(covered.is_none() || prefixes.contains(&one["prefix"])))
+                    @let prefix = &one.prefix;
+                    @let label = format!("{} {prefix}", one.name.text());
+                    (Field::new("network", label.trim()).value(prefix).checkbox(covered.is_none() || prefixes.contains(prefix)))
                 }
                 @for prefix in prefixes.iter().filter(|one| !is_listed(one)) {
-                    (Field::new("network", prefix.text()).value(prefix.text()).checkbox(true))
+                    (Field::new("network", prefix).value(prefix).checkbox(true))
                 }
             }
             div.fields {
@@ -52,17 +56,18 @@ impl Choice<'_> {
 
 pub(super) async fn card(page: &Page) -> Result<Html, Failure> {
     let (networks, policies) = futures::try_join!(
-        page.all(Link::api("/networks").with("site", page.site())),
-        page.all(Link::api("/policies")),
+        page.all::<NetworkView>(Link::api("/networks").with("site", page.site())),
+        page.all::<PolicyView>(Link::api("/policies")),
     )?;
-    let sites = page.sites.items().iter().filter(|site| parts::in_view(page, &site["id"]));
+    let sites = page.sites.data.iter().filter(|site| parts::in_view(page, &[&site.id]));
     let choices = sites.map(|site| {
-        let site = site["id"].text();
-        let is_clinical = |one: &&Value| one["site"] == site && one["zone"] == "clinical";
+        let site = site.id.as_str();
+        let is_clinical =
+            |one: &&NetworkView| one.site.as_str() == site && one.zone.text() == "clinical";
         Choice {
             site,
-            networks: networks.items().iter().filter(is_clinical).collect(),
-            policy: policies.items().iter().find(|one| covered_at(one, site).is_some()),
+            networks: networks.data.iter().filter(is_clinical).collect(),
+            policy: policies.data.iter().find(|one| covered_at(one, site).is_some()),
         }
     });
     let choices: Vec<_> =
@@ -79,7 +84,7 @@ pub(super) async fn card(page: &Page) -> Result<Html, Failure> {
                 @if next == Some(index) { (choice.form(page)) }
                 @else {
                     @let verb = if choice.policy.is_some() { "Change" } else { "Contain" };
-                    details { summary { (verb) " the networks at " (page.site_title(choice.site)) } (choice.form(page)) }
+                    details { summary { (verb) " the networks at " (page.site_title(&choice.site)) } (choice.form(page)) }
                 }
             }
         },
@@ -96,8 +101,9 @@ pub(super) async fn learn(page: Page, form: Form) -> Reply {
     let mut request = parts::filled(&form, &["site", "level"]);
     request["networks"] = json!(form.all("network"));
     request["except"] = json!(parts::words(form.get("except")));
-    let draft = page.send("POST", policy::api(name).join("learn"), &request).await?;
-    let trial = json!({ "site": site, "revision": draft["revision"] });
+    let draft: PolicyView =
+        page.send("POST", policy::api(name).join("learn"), &request).await?.read()?;
+    let trial = json!({ "site": site, "revision": draft.revision });
     page.send("POST", policy::api(name).join("simulate"), &trial).await?;
     let approval = Link::console("/policies").join(name).join("approve").with("site", site);
     page.done(approval, "Learned and simulated. Nothing is blocked yet.")

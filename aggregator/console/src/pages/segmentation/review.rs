@@ -1,35 +1,31 @@
 //! Reviewing and editing a policy's rules and role bindings.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
+
+use wardmesh_model::segmentation::policies::PolicyView;
+use wardmesh_model::segmentation::policies::blocked::RuleUse;
+use wardmesh_model::segmentation::policies::review::SiteReview;
+use wardmesh_model::sets::{Direction, PolicyEntry, PolicyLevel, PolicyPeer, RuleAction};
 
 use super::{picture, policy};
 use crate::pages::parts;
 use crate::prelude::*;
 
-const DIRECTIONS: [(&str, &str); 2] =
-    [("outbound", "Device connects to peer"), ("inbound", "Peer connects to device")];
-
-const LEVEL_ROLES: [&str; 6] = [
-    "role:care",
-    "role:care-peers",
-    "role:multicast",
-    "role:office-zones",
-    "role:own-servers",
-    "role:proxies",
-];
+const LEVEL_ROLES: [&str; 6] =
+    ["care", "care-peers", "multicast", "office-zones", "own-servers", "proxies"];
 
 pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
-    let policy = page.get(policy::api(&name)).await?;
-    let (definition, may_edit) = (&policy["definition"], page.may("PUT", "/policies/{name}"));
-    let source = policy::api(&name).join("rules").with("revision", policy["revision"].number());
-    let uses = page.all(source.with("site", page.site()).with("max_age", "10m")).await?;
-    let (own, of_level): (Vec<_>, Vec<_>) = definition["entries"]
-        .items()
+    let policy: PolicyView = page.get(policy::api(&name)).await?;
+    let may_edit = page.may("PUT", "/policies/{name}");
+    let source = policy::api(&name).join("rules").with("revision", policy.revision);
+    let uses: List<RuleUse> =
+        page.all(source.with("site", page.site()).with("max_age", "10m")).await?;
+    let (own, of_level): (Vec<_>, Vec<_>) = policy::entries(&policy)
         .iter()
         .enumerate()
         .partition(|(_, rule)| !is_of_level(&policy, rule));
     let effect = effect(&page, &policy).await?;
-    let table = |name, rules: &[_]| rules_table(&page, name, rules, uses.items(), may_edit);
+    let table = |name, rules: &[_]| rules_table(&page, name, rules, &uses.data, may_edit);
     let form = |change, body| {
         policy::form(&page, &policy, policy::link(&page, &policy, "edit").join(change), body)
     };
@@ -38,23 +34,23 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
         &policy,
         "review",
         html! {
-            (parts::warnings(&page, "Check before you continue", &page.all_prose(&policy["warnings"])))
+            (parts::warnings(&page, "Check before you continue", &page.all_prose(&policy.warnings)))
             (effect)
             (ui::card("Rules", html! {
                 p {
                     "The first matching rule decides, " @if !of_level.is_empty() { "including those of the level, " } "and "
-                    strong { "all other traffic is " @if definition["default"] == "allow" { "allowed" } @else { "denied" } }
+                    strong { "all other traffic is " @if policy::allows_the_rest(&policy) { "allowed" } @else { "denied" } }
                     ". DHCP, the site's DNS and time servers, central stations and its do-not-block list always pass."
                 }
                 (form("remove", table("Rules", &own)))
-                p.muted { small { "Last used · " } (parts::computed(&page, &uses)) }
+                p.muted { small { "Last used · " } (parts::computed(&page, &uses.meta)) }
             }))
             @if !of_level.is_empty() {
-                (ui::disclosure(&format!("{} of the level", ui::plural(of_level.len() as u64, "more rule")), form("remove", table("Rules of the level", &of_level))))
+                (ui::disclosure(&format!("{} of the level", ui::plural(of_level.len(), "more rule")), form("remove", table("Rules of the level", &of_level))))
             }
             div.grid {
-                (ui::card("Peer addresses", bindings(&page, definition)))
-                @if !policy["not_covered"].items().is_empty() { (ui::card("What these rules do not stop", parts::bullets(&page, &page.all_prose(&policy["not_covered"])))) }
+                (ui::card("Peer addresses", bindings(&page, &policy)))
+                @if !policy.not_covered.is_empty() { (ui::card("What these rules do not stop", parts::bullets(&page, &page.all_prose(&policy.not_covered)))) }
             }
             @if may_edit {
                 (ui::disclosure("Add a rule", form("add", rule_fields())))
@@ -65,44 +61,52 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
 }
 
 /// The reach table of the chosen site, or else of the first one with addresses in the policy.
-async fn effect(page: &Page, policy: &Value) -> Result<Html, Failure> {
-    let bound = policy["definition"]["bindings"].members().map(|(site, _)| site.as_str());
-    let simulated = policy["sites"].items().iter().map(|one| one["site"].text());
+async fn effect(page: &Page, policy: &PolicyView) -> Result<Html, Failure> {
+    let bound = policy.definition.iter().flat_map(|one| one.bindings.keys()).map(String::as_str);
+    let simulated = policy.sites.iter().map(|one| one.site.as_str());
     let mut sites = [page.site()]
         .into_iter()
         .chain(simulated)
         .chain(bound)
         .chain(page.site_options().map(|(id, _)| id));
-    let Some(site) = sites.find(|site| !site.is_empty()).filter(|_| policy["level"].is_string())
-    else {
+    let Some(site) = sites.find(|site| !site.is_empty()).filter(|_| policy.level.is_some()) else {
         return Ok(html! {});
     };
-    let source = policy::api(policy["name"].text())
-        .join("review")
-        .with("revision", policy["revision"].number());
-    let review = page.optional(source.with("site", site)).await?;
-    Ok(html! { @if review["devices"].number() > 0 { (picture::card(page, policy, &review)) } })
+    let source = policy::api(&policy.name).join("review").with("revision", policy.revision);
+    let review: Option<SiteReview> = page.optional(source.with("site", site)).await?;
+    Ok(
+        html! { @if let Some(review) = review.filter(|one| one.devices > 0) { (picture::card(page, policy, &review)) } },
+    )
 }
 
 /// Whether a level wrote an entry, and not learning or a person.
-pub(super) fn is_of_level(policy: &Value, rule: &Value) -> bool {
-    if policy["level"].as_str().is_none_or(|level| level == "services") {
+pub(super) fn is_of_level(policy: &PolicyView, rule: &PolicyEntry) -> bool {
+    if matches!(policy.level, None | Some(PolicyLevel::Services)) {
         return false;
     }
-    let peer = rule["peer"].text();
-    let is_derived = LEVEL_ROLES.contains(&peer) || peer.starts_with("role:networks-of-");
-    rule["support"].is_null()
-        && rule["review"].is_null()
-        && (is_derived
-            || peer == "any" && rule["action"] == "deny"
-            || peer == "internal" && rule["protocol"].is_null())
+    rule.support.is_none()
+        && rule.review.is_none()
+        && match &rule.peer {
+            PolicyPeer::Role(name) => {
+                LEVEL_ROLES.contains(&name.as_str()) || name.starts_with("networks-of-")
+            }
+            PolicyPeer::Any => rule.action == RuleAction::Deny,
+            PolicyPeer::Internal => rule.protocol.is_none(),
+            _ => false,
+        }
 }
 
 /// `TCP 445`, or `All ports`.
-pub(super) fn service(rule: &Value) -> String {
-    match rule["protocol"].is_null() {
-        true => "All ports".to_owned(),
-        false => format!("{} {}", rule["protocol"].plain().to_uppercase(), rule["ports"].plain()),
+pub(super) fn service(rule: &PolicyEntry) -> String {
+    let Some(protocol) = rule.protocol else { return "All ports".to_owned() };
+    let ports = rule.ports.map_or_default(|ports| ports.to_string());
+    format!("{} {ports}", protocol.to_string().to_uppercase())
+}
+
+const fn direction_label(direction: Direction) -> &'static str {
+    match direction {
+        Direction::Outbound => "Device connects to peer",
+        Direction::Inbound => "Peer connects to device",
     }
 }
 
@@ -110,8 +114,8 @@ pub(super) fn service(rule: &Value) -> String {
 fn rules_table(
     page: &Page,
     name: &str,
-    rules: &[(usize, &Value)],
-    uses: &[Value],
+    rules: &[(usize, &PolicyEntry)],
+    uses: &[RuleUse],
     may_edit: bool,
 ) -> Html {
     Table::new(name)
@@ -120,21 +124,21 @@ fn rules_table(
         .empty("No learned or added rules", "The level and the default apply to all traffic.")
         .rows(rules, |(index, rule)| html! {
             td { (index + 1) }
-            td { (ui::badge(if rule["action"] == "allow" { Tone::Good } else { Tone::Critical }, ui::label(rule["action"].text()))) }
-            td { @for (direction, label) in DIRECTIONS { @if rule["direction"] == direction { (label) } } }
-            td title=(rule["peer"].text()) { (policy::peer(rule["peer"].text())) }
+            td { (ui::badge(if rule.action == RuleAction::Allow { Tone::Good } else { Tone::Critical }, ui::label(&rule.action.to_string()))) }
+            td { (direction_label(rule.direction)) }
+            td title=(rule.peer) { (policy::peer(&rule.peer)) }
             td {
                 (service(rule))
-                @if let Some(family) = rule["family"].as_str() { small { (family.replace("ip", "IP")) " only" } }
+                @if let Some(family) = rule.family { small { (family.to_string().replace("ip", "IP")) " only" } }
             }
             td {
-                @if rule["support"].is_object() {
-                    (["device", "site", "day"].map(|noun| ui::plural(rule["support"][format!("{noun}s")].number(), noun)).join(", "))
+                @if let Some(support) = rule.support {
+                    (ui::plural(support.devices, "device")) ", " (ui::plural(support.sites, "site")) ", " (ui::plural(support.days, "day"))
                 } @else { (ui::or_dash("")) }
-                @if let Some(why) = rule["review"].as_str() { small { (ui::badge(Tone::Medium, "Check")) " " (why) } }
+                @if let Some(why) = &rule.review { small { (ui::badge(Tone::Medium, "Check")) " " (why) } }
             }
             td {
-                @match uses.get(*index).map(|one| &one["last_used"]).filter(|at| at.is_string()) {
+                @match uses.get(*index).and_then(|one| one.last_used) {
                     Some(at) => (ui::ago(page, at)),
                     None => span.muted { "Not seen" },
                 }
@@ -143,15 +147,17 @@ fn rules_table(
         })
 }
 
-fn bindings(page: &Page, definition: &Value) -> Html {
-    let sites = definition["bindings"]
-        .members()
+fn bindings(page: &Page, policy: &PolicyView) -> Html {
+    let sites = policy
+        .definition
+        .iter()
+        .flat_map(|definition| &definition.bindings)
         .filter(|(site, _)| page.site().is_empty() || *site == page.site());
     Table::new("Peer addresses")
         .columns(&["Site", "Peer", "Addresses"])
         .empty("No addresses are set", "The simulation infers learned peers from each site's traffic, and lists them for you to check.")
-        .rows(sites.flat_map(|(site, roles)| roles.members().map(move |role| (site, role))), |(site, (role, addresses))| html! {
-            td { (page.site_title(site)) } td { (policy::peer(role)) } td.mono { (ui::or_dash(addresses.plain())) }
+        .rows(sites.flat_map(|(site, roles)| policy::bound_peers(roles).into_iter().map(move |role| (site, role))), |(site, (role, addresses))| html! {
+            td { (page.site_title(site)) } td { (policy::peer(role)) } td.mono { (ui::or_dash(addresses)) }
         })
 }
 
@@ -159,7 +165,7 @@ fn rule_fields() -> Html {
     html! {
         div.fields {
             (Field::new("verdict", "Action").keywords(&["allow", "deny"]))
-            (Field::new("direction", "Direction").select(DIRECTIONS))
+            (Field::new("direction", "Direction").select(Direction::BOTH.map(|one| (one.to_string(), direction_label(one)))))
             (Field::new("peer", "Peer").hint("An address or prefix, role:NAME, dns:NAME, internal, external or any.").required().text())
             (Field::new("protocol", "Protocol").value("tcp").placeholder("All").select([("tcp", "TCP"), ("udp", "UDP"), ("icmp", "Ping")]))
             (Field::new("ports", "Port or range").placeholder("All").text())
@@ -169,18 +175,21 @@ fn rule_fields() -> Html {
     }
 }
 
-fn binding_fields(page: &Page, policy: &Value) -> Html {
-    let is_by_network = !policy["networks"].items().is_empty();
-    let peers = policy["definition"]["entries"].items().iter().map(|rule| rule["peer"].text());
-    let roles: BTreeSet<_> = peers
-        .filter(|peer| peer.starts_with("role:") || peer.starts_with("dns:"))
-        .chain(["role:dns", "role:ntp"])
-        .chain(["role:covered", "role:not-covered"].into_iter().filter(|_| is_by_network))
+fn binding_fields(page: &Page, policy: &PolicyView) -> Html {
+    let is_by_network = !policy.networks.is_empty();
+    let bindable =
+        policy::entries(policy).iter().map(|rule| &rule.peer).filter(|peer| peer.is_bindable());
+    let of_site = ["dns", "ntp"].map(PolicyPeer::role);
+    let of_networks = ["covered", "not-covered"].map(PolicyPeer::role);
+    let roles: BTreeMap<_, _> = bindable
+        .chain(&of_site)
+        .chain(of_networks.iter().filter(|_| is_by_network))
+        .map(|peer| (peer.to_string(), policy::peer(peer)))
         .collect();
     html! {
         div.fields {
             (parts::one_site(page))
-            (Field::new("peer", "Peer").select(roles.into_iter().map(|role| (role, policy::peer(role)))))
+            (Field::new("peer", "Peer").select(roles))
             (Field::new("addresses", "Addresses or prefixes").hint("These replace the current ones.").required().text())
             (parts::reason().text())
         }
@@ -194,9 +203,10 @@ pub(super) async fn edit(
     form: Form,
 ) -> Reply {
     let revision = policy::revision(&form)?;
-    let mut definition =
-        page.get(policy::api(&name).with("revision", revision)).await?["definition"].clone();
-    let mut rules = definition["entries"].items().to_vec();
+    let policy: PolicyView = page.get(policy::api(&name).with("revision", revision)).await?;
+    // The form's text goes into the request unparsed, because the API checks it.
+    let mut definition = json!(policy.definition);
+    let mut rules: Vec<_> = policy::entries(&policy).iter().map(|rule| json!(rule)).collect();
     match (change.as_str(), form.get("rule").parse::<usize>()) {
         ("add", _) => {
             let mut rule = parts::filled(&form, &["direction", "peer", "protocol", "ports"]);
@@ -212,9 +222,9 @@ pub(super) async fn edit(
     }
     definition["entries"] = rules.into();
     let request = json!({ "definition": definition, "expected_revision": revision, "reason": form.get("reason") });
-    let saved = page.send("PUT", policy::api(&name), &request).await?;
+    let saved: PolicyView = page.send("PUT", policy::api(&name), &request).await?.read()?;
     page.done(
         page.back(),
-        &format!("Saved as revision {}. Simulate it before approval.", saved["revision"].number()),
+        &format!("Saved as revision {}. Simulate it before approval.", saved.revision),
     )
 }

@@ -1,114 +1,115 @@
 //! A policy's status at each site, and recording where its rules are loaded.
 
+use wardmesh_model::segmentation::approvals::Approver;
+use wardmesh_model::segmentation::policies::{PolicyView, RolloutStatus, RolloutView};
+
 use super::{blocked, export, levels, policy};
 use crate::pages::parts;
 use crate::prelude::*;
 
-pub(super) fn sites(page: &Page, policy: &Value) -> Html {
+pub(super) fn sites(page: &Page, policy: &PolicyView) -> Html {
     Table::new("Status by site")
         .columns(&["Site", "Status", "Simulated", "Approved", "Deployed"])
         .empty("Not simulated yet", "Each site needs a simulation on its own traffic before approval.")
-        .rows(policy["sites"].items(), |site| html! {
-            td { (page.site_title(site["site"].text())) }
-            td { (ui::status(site["status"].text())) }
+        .rows(&policy.sites, |site| html! {
+            td { (page.site_title(&site.site)) }
+            td { (ui::status(site.status.as_str())) }
             td {
-                @let (flows, blocked) = (site["simulated_flows"].number(), site["simulated_blocked"].number());
+                @let (flows, blocked) = (site.simulated_flows, site.simulated_blocked);
                 @let tone = if flows == 0 || blocked > 0 { Tone::High } else if levels::count_open(site) > 0 { Tone::Neutral } else { Tone::Good };
-                "Revision " (site["simulated_revision"].number()) " "
+                "Revision " (site.simulated_revision) " "
                 (ui::badge(tone, format!("{} of {} blocked", ui::number(blocked), ui::plural(flows, "connection"))))
                 " " (levels::open_questions([site].into_iter()))
-                (warnings(page, &page.all_prose(&site["simulated_warnings"])))
+                (warnings(page, &page.all_prose(&site.simulated_warnings)))
             }
-            td { (ui::or_dash(html! { @if let Some(revision) = site["approved_revision"].as_u64() {
+            td { (ui::or_dash(html! { @if let Some(revision) = site.approved_revision {
                 "Revision " (revision) " by " (approvers(site))
-                small { (ui::plural(site["approved_blocked"].number(), "connection")) " blocked in its simulation" }
-                (warnings(page, &page.all_prose(&site["approved_warnings"])))
+                small { (ui::plural(site.approved_blocked.unwrap_or(0), "connection")) " blocked in its simulation" }
+                (warnings(page, &page.all_prose(&site.approved_warnings)))
             } })) }
-            td { (ui::or_dash(html! { @if let Some(revision) = site["monitored_revision"].as_u64() {
+            td { (ui::or_dash(html! { @if let Some(revision) = site.monitored_revision {
                 p { "Revision " (revision) " only monitors, and protects nothing" }
-            } @if let Some(revision) = site["deployed_revision"].as_u64() {
-                "Revision " (revision) " protects " (ui::plural(site["protected_devices"].number(), "device"))
-                @if site["coverage"].is_string() { small { (coverage(page, site)) } }
-                @if let Some(stamp) = site["deployed_stamp"].as_str() { small { code { (stamp) } } }
-                small { (site["confirmed_by"].text()) " · " (ui::ago(page, &site["confirmed_at"])) " " (site["deployed_format"].text()) }
-                (parts::sections(page, &[("Not mitigated", &site["not_mitigated"])]))
+            } @if let Some(revision) = site.deployed_revision {
+                "Revision " (revision) " protects " (ui::plural(site.protected_devices.unwrap_or(0), "device"))
+                @if site.coverage.is_some() { small { (coverage(page, site)) } }
+                @if let Some(stamp) = &site.deployed_stamp { small { code { (stamp) } } }
+                small { (site.confirmed_by.text()) " · " (ui::ago(page, site.confirmed_at)) " " (site.deployed_format.text()) }
+                (parts::sections(page, &[("Not mitigated", &site.not_mitigated)]))
             } })) }
         })
 }
 
 /// `212 covered, 1 outside; rules checked 2 hours ago`.
-pub(super) fn coverage(page: &Page, site: &Value) -> Html {
+pub(super) fn coverage(page: &Page, site: &RolloutView) -> Html {
     html! {
-        (site["coverage"].text()) "; rules "
-        @if site["checked_at"].is_null() { "never checked" }
-        @else { @if site["rules_missing"].flag() { "missing " } @else { "checked " } (ui::ago(page, &site["checked_at"])) }
+        (site.coverage.text()) "; rules "
+        @if site.checked_at.is_none() { "never checked" }
+        @else { @if site.rules_missing { "missing " } @else { "checked " } (ui::ago(page, site.checked_at)) }
     }
 }
 
 /// The names of a site's approvers, and the origin of their credentials.
-pub(super) fn approvers(site: &Value) -> Html {
-    let all = site["approvals"].items();
-    html! { (names(all)) @if site["approved_alone"].flag() { ", without a second approver" } @for one in all { (credential(one)) } }
+pub(super) fn approvers(site: &RolloutView) -> Html {
+    let all = &site.approvals;
+    html! { (names(all)) @if site.approved_alone { ", without a second approver" } @for one in all { (credential(one)) } }
 }
 
 /// The same on one line.
-pub(super) fn approver_names(site: &Value) -> Html {
-    let all = site["approvals"].items();
-    html! { (names(all)) @if all.iter().any(|one| one["warning"].is_string()) { " " (ui::badge(Tone::Medium, "May be one person")) } }
+pub(super) fn approver_names(site: &RolloutView) -> Html {
+    let all = &site.approvals;
+    html! { (names(all)) @if all.iter().any(|one| one.warning.is_some()) { " " (ui::badge(Tone::Medium, "May be one person")) } }
 }
 
-fn names(approvals: &[Value]) -> String {
+fn names(approvals: &[Approver]) -> String {
     approvals.iter().map(approver_name).collect::<Vec<_>>().join(", ")
 }
 
-fn approver_name(approval: &Value) -> &str {
-    approval["person"].or(approval["by"].text())
+fn approver_name(approval: &Approver) -> &str {
+    approval.person.or_text(&approval.by)
 }
 
 /// An approver's credential. One that another approver issued may be in that approver's hands.
-fn credential(approval: &Value) -> Html {
+fn credential(approval: &Approver) -> Html {
     html! {
-        @if let Some(warning) = approval["warning"].as_str() {
-            small title=(approval["credential"].text()) { (ui::badge(Tone::Medium, "May be one person")) " " (ui::sentence(warning)) }
-        } @else if let Some(issuer) = approval["issuer"].as_str() {
-            small title=(approval["credential"].text()) { "The credential of " (approver_name(approval)) " was issued by " (issuer) }
+        @if let Some(warning) = &approval.warning {
+            small title=(approval.credential.text()) { (ui::badge(Tone::Medium, "May be one person")) " " (ui::sentence(warning)) }
+        } @else if let Some(issuer) = &approval.issuer {
+            small title=(approval.credential.text()) { "The credential of " (approver_name(approval)) " was issued by " (issuer) }
         }
     }
 }
 
-fn warnings(page: &Page, texts: &Value) -> Html {
-    let count = texts.items().len() as u64;
+fn warnings(page: &Page, texts: &[String]) -> Html {
+    let count = texts.len();
     html! { @if count > 0 { details { summary { (ui::plural(count, "warning")) } (parts::bullets(page, texts)) } } }
 }
 
 /// A choice among the sites that are ready for a step, if there are any.
-fn ready_sites(page: &Page, policy: &Value, is_ready: impl Fn(&Value) -> bool) -> Option<Html> {
-    let ids: Vec<_> = policy["sites"]
-        .items()
-        .iter()
-        .filter(|site| is_ready(site))
-        .map(|site| site["site"].text())
-        .collect();
+fn ready_sites(
+    page: &Page,
+    policy: &PolicyView,
+    is_ready: impl Fn(&RolloutView) -> bool,
+) -> Option<Html> {
+    let ids: Vec<_> =
+        policy.sites.iter().filter(|site| is_ready(site)).map(|site| site.site.as_str()).collect();
     let field =
         Field::new("site", "Site").value(page.site()).placeholder("Choose a site").required();
     (!ids.is_empty()).then(|| field.select(ids.iter().map(|id| (id, page.site_title(id)))))
 }
 
 pub(super) async fn deployments(page: Page, Path(name): Path<String>) -> Reply {
-    let policy = page.get(policy::api(&name)).await?;
+    let policy: PolicyView = page.get(policy::api(&name)).await?;
     let simulated = ready_sites(&page, &policy, |_| true);
-    let is_loaded = |site: &Value| {
-        site["monitored_revision"].is_number()
-            || site["deployed_revision"].is_number() && !site["rules_missing"].flag()
+    let is_loaded = |site: &RolloutView| {
+        site.monitored_revision.is_some() || site.deployed_revision.is_some() && !site.rules_missing
     };
-    let in_use = ready_sites(&page, &policy, |site| {
-        is_loaded(site) || site["approved_revision"].is_number()
-    });
+    let in_use =
+        ready_sites(&page, &policy, |site| is_loaded(site) || site.approved_revision.is_some());
     let loaded = ready_sites(&page, &policy, is_loaded);
     let drifted = ready_sites(&page, &policy, |site| {
-        site["status"] == "drifted"
+        site.status == RolloutStatus::Drifted
             && is_loaded(site)
-            && site["deployed_revision"] == site["exportable_revision"]
+            && site.deployed_revision == site.exportable_revision
     });
     let may_confirm = page.may("POST", "/policies/{name}/confirm");
     let statement = |name: &str, choice: Html, button: &str| {
@@ -121,10 +122,8 @@ pub(super) async fn deployments(page: Page, Path(name): Path<String>) -> Reply {
         )
     };
     // An approval from before stamps has none in any format.
-    let is_unstamped = policy["sites"]
-        .items()
-        .iter()
-        .any(|site| site["exportable_revision"].is_number() && site["stamp"].is_null());
+    let is_unstamped =
+        policy.sites.iter().any(|site| site.exportable_revision.is_some() && site.stamp.is_none());
     let formats = export::FORMATS
         .iter()
         .filter(|(name, ..)| is_unstamped || export::WITHOUT_STAMP.contains(name));
@@ -186,13 +185,14 @@ pub(super) async fn confirm(page: Page, Path(name): Path<String>, form: Form) ->
     if is_gone {
         request["record_missing"] = true.into();
     }
-    let policy = page.send("POST", policy::api(&name).join("confirm"), &request).await?;
-    let mut sites = policy["sites"].items().iter().filter(|site| site["site"] == form.get("site"));
+    let policy: PolicyView =
+        page.send("POST", policy::api(&name).join("confirm"), &request).await?.read()?;
+    let mut sites = policy.sites.iter().filter(|site| site.site.as_str() == form.get("site"));
     let message = match form.optional("loaded") {
         _ if is_gone => {
             "Recorded. No device counts as protected until the rules are confirmed again."
         }
-        _ if sites.any(|site| site["monitored_revision"].is_number()) => {
+        _ if sites.any(|site| site.monitored_revision.is_some()) => {
             "These rules only monitor. They protect nothing until you load the blocking ones."
         }
         Some(_) => "The rules are loaded. Wardmesh now reports traffic that gets past them.",

@@ -1,6 +1,9 @@
 //! What a policy would have blocked.
 
 use wardmesh_common::wording::FORECAST_MARK;
+use wardmesh_model::segmentation::policies::PolicyView;
+use wardmesh_model::segmentation::policies::simulate::PolicySimulation;
+use wardmesh_model::sets::Direction;
 
 use super::{policy, rollout};
 use crate::pages::parts;
@@ -11,7 +14,7 @@ const FORECAST: &str = "The next connection may be blocked";
 const BLOCKED_ROWS_MAX: usize = 500;
 
 pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
-    let policy = page.get(policy::api(&name)).await?;
+    let policy: PolicyView = page.get(policy::api(&name)).await?;
     let form = policy::form(
         &page,
         &policy,
@@ -40,36 +43,35 @@ pub(super) async fn show(page: Page, Path(name): Path<String>) -> Reply {
 
 pub(super) async fn run(page: Page, Path(name): Path<String>, form: Form) -> Reply {
     let request = policy::request(&form, &["site", "since"])?;
-    let result = page.send("POST", policy::api(&name).join("simulate"), &request).await?;
-    let policy = page.get(policy::api(&name).with("revision", policy::revision(&form)?)).await?;
+    let result: PolicySimulation =
+        page.send("POST", policy::api(&name).join("simulate"), &request).await?.read()?;
+    let policy: PolicyView =
+        page.get(policy::api(&name).with("revision", policy::revision(&form)?)).await?;
     policy::render(
         &page,
         &policy,
         "simulate",
         html! {
-            @let (forecast, limits) = split(&page.all_prose(&result["warnings"]));
+            @let (forecast, limits) = split(&page.all_prose(&result.warnings));
             div role="status" data-url=(page.back()) { (verdict(&page, &result, &forecast)) }
-            @if !limits.items().is_empty() { (ui::card("Limits of this simulation", parts::bullets(&page, &limits))) }
-            (ui::card("Result by site", html! { (totals(&page, &result)) (ui::without_data(&page, &result["without_data"])) }))
+            @if !limits.is_empty() { (ui::card("Limits of this simulation", parts::bullets(&page, &limits))) }
+            (ui::card("Result by site", html! { (totals(&page, &result)) (ui::without_data(&page, &result.without_data)) }))
             (super::levels::comparison(&page, &policy, &result))
-            @if !result["blocked"].items().is_empty() { (ui::card("Connections that would have been blocked", blocked(&page, &result))) }
+            @if !result.blocked.is_empty() { (ui::card("Connections that would have been blocked", blocked(&page, &result))) }
         },
     )
 }
 
 /// A simulation's forecast, and its other warnings.
-pub(super) fn split(warnings: &Value) -> (Value, Value) {
-    let texts = || warnings.items().iter().map(Json::text);
-    let forecast = |text: &str| text.strip_prefix(FORECAST_MARK).map(str::to_owned);
-    (
-        texts().filter_map(forecast).collect(),
-        texts().filter(|text| forecast(text).is_none()).collect(),
-    )
+fn split(warnings: &[String]) -> (Vec<String>, Vec<String>) {
+    let forecast = warnings.iter().filter_map(|text| text.strip_prefix(FORECAST_MARK));
+    let others = warnings.iter().filter(|text| !text.starts_with(FORECAST_MARK));
+    (forecast.map(str::to_owned).collect(), others.cloned().collect())
 }
 
-fn verdict(page: &Page, result: &Value, forecast: &Value) -> Html {
+fn verdict(page: &Page, result: &PolicySimulation, forecast: &[String]) -> Html {
     let notice = |tone, title: &str, text: &str| {
-        let tone = if matches!(tone, Tone::Good | Tone::Info) && !forecast.items().is_empty() {
+        let tone = if matches!(tone, Tone::Good | Tone::Info) && !forecast.is_empty() {
             Tone::Medium
         } else {
             tone
@@ -80,36 +82,33 @@ fn verdict(page: &Page, result: &Value, forecast: &Value) -> Html {
             html! { p { (text) } (parts::sections(page, &[(FORECAST, forecast)])) },
         )
     };
-    let sum =
-        |name: &str| result["sites"].items().iter().map(|site| site[name].number()).sum::<u64>();
+    let flows: u64 = result.sites.iter().map(|site| site.flows).sum();
+    let blocked: u64 = result.sites.iter().filter_map(|site| site.blocked).sum();
     let title = format!(
         "{} of {} would have been blocked",
-        ui::number(sum("blocked")),
-        ui::plural(sum("flows"), "connection")
+        ui::number(blocked),
+        ui::plural(flows, "connection")
     );
-    if sum("flows") == 0 {
+    if flows == 0 {
         notice(
             Tone::Medium,
             "No traffic to test",
             "These devices have no recorded traffic in the period, so the rules cannot be approved.",
         )
-    } else if result["blocked"].items().iter().any(|flow| flow["answered"].flag()) {
+    } else if result.blocked.iter().any(|flow| flow.answered) {
         notice(
             Tone::Critical,
             &title,
             "Some were working connections. Check each with biomedical engineering before approval.",
         )
-    } else if result["next_offset"].is_number() {
+    } else if result.next_offset.is_some() {
         notice(
             Tone::High,
             &title,
             "The list is incomplete and may hide working connections. Simulate one site at a time.",
         )
     } else {
-        let has_risks = result["sites"]
-            .items()
-            .iter()
-            .any(|site| !site["forecast"]["risks"].items().is_empty());
+        let has_risks = result.sites.iter().any(|site| !site.forecast.risks.is_empty());
         notice(
             if has_risks { Tone::Info } else { Tone::Good },
             &title,
@@ -122,25 +121,27 @@ fn verdict(page: &Page, result: &Value, forecast: &Value) -> Html {
     }
 }
 
-fn totals(page: &Page, result: &Value) -> Html {
+fn totals(page: &Page, result: &PolicySimulation) -> Html {
     let table = Table::new("Result by site").columns(&["Site", "Other hosts"]).numbers(&[
         "Devices",
         "Connections",
         "Blocked",
     ]);
-    table.rows(result["sites"].items(), |site| html! {
-        td { (page.site_title(site["site"].text())) @if site["life_support"].flag() { small { "Life support: needs two approvers" } } }
+    table.rows(&result.sites, |site| html! {
+        td { (page.site_title(&site.site)) @if site.life_support { small { "Life support: needs two approvers" } } }
         td { details {
             summary { "Addresses used" }
-            dl.facts { @for (role, addresses) in site["bindings"].members() { (ui::fact(&policy::peer(role), ui::or_dash(addresses.plain()))) } }
+            dl.facts { @for (role, addresses) in policy::bound_peers(&site.bindings) { (ui::fact(&policy::peer(role), ui::or_dash(addresses))) } }
         } }
-        @for name in ["devices", "flows", "blocked"] { td.num { (site[name].as_u64().map_or_else(|| "No data".to_owned(), ui::number)) } }
+        td.num { (ui::number(site.devices)) }
+        td.num { (ui::number(site.flows)) }
+        td.num { (site.blocked.map_or_else(|| "No data".to_owned(), ui::number)) }
     })
 }
 
-fn blocked(page: &Page, result: &Value) -> Html {
-    let mut flows: Vec<_> = result["blocked"].items().iter().collect();
-    flows.sort_by_key(|flow| !flow["answered"].flag());
+fn blocked(page: &Page, result: &PolicySimulation) -> Html {
+    let mut flows: Vec<_> = result.blocked.iter().collect();
+    flows.sort_by_key(|flow| !flow.answered);
     let table = Table::new("Blocked connections")
         .columns(&["Device", "Other host", "Service", "Effect", "Rule", "Last seen"])
         .numbers(&["Connections"]);
@@ -149,16 +150,16 @@ fn blocked(page: &Page, result: &Value) -> Html {
             p.muted { "Only the first " (BLOCKED_ROWS_MAX) " are shown, working connections first. Choose one site or a shorter period for the rest." }
         }
         (table.rows(flows.iter().take(BLOCKED_ROWS_MAX), |flow| html! {
-            td { (ui::device_link(&flow["device"])) small { (flow["address"].text()) " · " (page.site_title(flow["site"].text())) } }
+            td { (ui::device_link(flow.device.as_ref().map(|one| one.id), flow.device.as_ref().map_or("Unknown device", |one| &one.name))) small { (flow.address) " · " (page.site_title(&flow.site)) } }
             td {
-                span.muted { @if flow["direction"] == "inbound" { "from " } @else { "to " } } (flow["peer"].text())
-                @if flow["peer_name"] != flow["peer"] { small { (flow["peer_name"].text()) } }
+                span.muted { @if flow.direction == Direction::Inbound { "from " } @else { "to " } } (flow.peer)
+                @if flow.peer_name.as_ref() != Some(&flow.peer) { small { (flow.peer_name.text()) } }
             }
-            td { (flow["protocol"].text().to_uppercase()) " " (flow["port"].plain()) }
-            td { @if flow["answered"].flag() { (ui::badge(Tone::Critical, "Would be interrupted")) } @else { (ui::badge(Tone::Neutral, "Never answered")) } }
-            td { (ui::sentence(flow["entry"].text())) }
-            td { (ui::ago(page, &flow["last_seen"])) }
-            td.num { (ui::number(flow["flows"].number())) }
+            td { (flow.protocol.to_uppercase()) " " @if let Some(port) = flow.port { (port) } }
+            td { @if flow.answered { (ui::badge(Tone::Critical, "Would be interrupted")) } @else { (ui::badge(Tone::Neutral, "Never answered")) } }
+            td { (ui::sentence(&flow.entry)) }
+            td { (ui::ago(page, flow.last_seen)) }
+            td.num { (ui::number(flow.flows)) }
         }))
     }
 }

@@ -1,5 +1,7 @@
 //! Traffic between classes, zones, VLANs or sites, and the download of where patient data flows.
 
+use wardmesh_model::inventory::flows::CellView;
+
 use super::matrix::{self, Concern};
 use crate::pages::{parts, period};
 use crate::prelude::*;
@@ -12,23 +14,19 @@ fn source(page: &Page) -> Link {
     period::apply(page, page.forward(Link::api("/flows/matrix"), &["site", "by"]), "-24h")
 }
 
-fn gravest_first(pairs: &Value) -> Vec<&Value> {
-    let mut pairs: Vec<_> = pairs.items().iter().collect();
+fn gravest_first(pairs: &[CellView]) -> Vec<&CellView> {
+    let mut pairs: Vec<_> = pairs.iter().collect();
     pairs.sort_by_key(|pair| Concern::gravest(pair));
     pairs
 }
 
 pub(super) async fn show(page: Page) -> Reply {
-    let list = page.take(source(&page).with("max_age", "1h"), PAIRS_MAX).await?;
-    let (pairs, here) = (gravest_first(&list), |path| {
+    let list: List<CellView> = page.take(source(&page).with("max_age", "1h"), PAIRS_MAX).await?;
+    let (pairs, here) = (gravest_first(&list.data), |path| {
         period::keep(&page, page.forward(Link::console(path), &["by"]))
     });
-    let hosts = |pair: &Value| {
-        Some(
-            here("/segmentation/hosts")
-                .with("from", pair["from"].text())
-                .with("to", pair["to"].text()),
-        )
+    let hosts = |pair: &CellView| {
+        Some(here("/segmentation/hosts").with("from", &pair.from).with("to", &pair.to))
     };
     let table = Table::new("Traffic between groups")
         .empty(
@@ -46,47 +44,45 @@ pub(super) async fn show(page: Page) -> Reply {
     page.render(heading, html! {
         (parts::tabs(&page, "Matrix", &super::TRAFFIC_VIEWS))
         (filters)
-        @if !pairs.is_empty() { (ui::card_with("Rows connect to columns", parts::computed(&page, &list), matrix::draw(&page, &pairs, hosts))) }
-        @if pairs.len() > TABLE_ROWS_MAX || list["page"]["next"].is_string() {
-            p.muted { "The table has the " (TABLE_ROWS_MAX) " most serious of the " (ui::number(pairs.len() as u64)) " busiest pairs. The export has all." }
+        @if !pairs.is_empty() { (ui::card_with("Rows connect to columns", parts::computed(&page, &list.meta), matrix::draw(&page, &pairs, hosts))) }
+        @if pairs.len() > TABLE_ROWS_MAX || list.page.next.is_some() {
+            p.muted { "The table has the " (TABLE_ROWS_MAX) " most serious of the " (ui::number(pairs.len())) " busiest pairs. The export has all." }
         }
         (rows(&page, table, &pairs[..pairs.len().min(TABLE_ROWS_MAX)], hosts))
-        (ui::without_data(&page, &list["meta"]["without_data"]))
+        (ui::without_data(&page, &list.meta.without_data))
     })
 }
 
 /// A dated file for a privacy officer or an auditor.
 pub(super) async fn download(page: Page) -> Reply {
     const TITLE: &str = "Where patient data flows";
-    let list = page.all(source(&page)).await?;
-    let mut pairs = gravest_first(&list);
+    let list: List<CellView> = page.all(source(&page)).await?;
+    let mut pairs = gravest_first(&list.data);
     pairs.retain(|pair| {
         Concern::PatientDataInClear.applies_to(pair)
             || Concern::PatientDataEncrypted.applies_to(pair)
     });
-    let (scope, as_of) = (
-        parts::scope(&page, &json!(Some(page.site()).filter(|site| !site.is_empty()))),
-        &list["meta"]["as_of"],
-    );
-    let first = json!(list.items().iter().map(|pair| pair["first_seen"].text()).min());
-    let last = json!(list.items().iter().map(|pair| pair["last_seen"].text()).max());
-    let partial = page.site_titles(&page.sites["meta"]["partial_sites"]);
+    let scope = parts::scope(&page, Some(page.site()).filter(|site| !site.is_empty()).as_slice());
+    let as_of = list.meta.as_of;
+    let first = list.data.iter().map(|pair| pair.totals.first_seen).min();
+    let last = list.data.iter().map(|pair| pair.totals.last_seen).max();
+    let partial = page.site_titles(&page.sites.meta.partial_sites);
     let body = html! {
         article.report { section {
             p {
-                @if first.is_string() { "Traffic from " (ui::time(&first)) " to " (ui::time(&last)) ". " }
+                @if first.is_some() { "Traffic from " (ui::time(first)) " to " (ui::time(last)) ". " }
                 "Patient data is recognised by clinical protocols such as DICOM and HL7, and by TLS on their ports. "
                 "Patient data in other encrypted traffic, and traffic that reaches no sensor, is not shown."
                 @if !partial.is_empty() { " Data is missing from " (partial) "." }
             }
-            (ui::without_data(&page, &list["meta"]["without_data"]))
+            (ui::without_data(&page, &list.meta.without_data))
             @if !pairs.is_empty() { (matrix::draw(&page, &pairs, |_| None)) }
             (rows(&page, Table::new(TITLE).empty("No such traffic was seen", ""), &pairs, |_| None))
         } }
     };
     let file = report::file(TITLE, &scope, as_of, &body);
     Ok(export::attachment(
-        &format!("patient-data-{:.10}.html", as_of.text()),
+        &format!("patient-data-{as_of:.10}.html"),
         "text/html; charset=utf-8",
         file,
     ))
@@ -105,19 +101,19 @@ pub(super) fn group(page: &Page, name: &str) -> String {
 fn rows(
     page: &Page,
     table: Table,
-    pairs: &[&Value],
-    link: impl Fn(&Value) -> Option<Link>,
+    pairs: &[&CellView],
+    link: impl Fn(&CellView) -> Option<Link>,
 ) -> Html {
     table.columns(&["From and to", "Concern", "Services"]).numbers(&["Flows", "Volume"]).rows(pairs, |pair| html! {
-        @let name = format!("{} to {}", group(page, pair["from"].text()), group(page, pair["to"].text()));
-        @let unlisted = pair["service_count"].number().saturating_sub(pair["services"].items().len() as u64);
+        @let name = format!("{} to {}", group(page, &pair.from), group(page, &pair.to));
+        @let unlisted = pair.totals.service_count.saturating_sub(pair.totals.services.len());
         td.wide {
             @if let Some(link) = link(pair) { a href=(link) { (name) } } @else { (name) }
-            small { (ui::plural(pair["clients"].number(), "client")) ", " (ui::plural(pair["servers"].number(), "server")) }
+            small { (ui::plural(pair.clients, "client")) ", " (ui::plural(pair.servers, "server")) }
         }
         td { (Concern::badges(pair)) @if matrix::lacks_reply(pair) { (ui::badge(Tone::Neutral, "No reply")) } }
-        td { (pair["services"].plain().to_uppercase()) @if unlisted > 0 { " and " (unlisted) " more" } }
-        td.num { (ui::number(pair["flows"].number())) }
-        td.num { (ui::bytes(pair["bytes"].number())) }
+        td { (pair.totals.services.join(", ").to_uppercase()) @if unlisted > 0 { " and " (unlisted) " more" } }
+        td.num { (ui::number(pair.totals.flows)) }
+        td.num { (ui::bytes(pair.totals.bytes)) }
     })
 }

@@ -1,5 +1,9 @@
 //! Scheduled syncs with inventories, ticket systems and threat feeds.
 
+use wardmesh_model::sets::ConnectorType;
+use wardmesh_model::system::connectors::{ConnectorView, SyncResult};
+use wardmesh_model::system::setup::Setup;
+
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -23,42 +27,46 @@ const KINDS: [Kind; 7] = [
     Kind { name: "taxii", label: "TAXII feed", example: "https://example.org/taxii2/", user: "User (optional)", secret: "Token or password" },
 ];
 
-fn details(result: &Value) -> Html {
-    let lines: Vec<_> =
-        ["changes", "remarks"].iter().flat_map(|member| result[member].items()).collect();
-    html! { @if !lines.is_empty() { ul { @for line in lines { li { (ui::sentence(line.text())) } } } } }
+fn details(result: &SyncResult) -> Html {
+    let lines: Vec<_> = result.changes.iter().chain(&result.remarks).collect();
+    html! { @if !lines.is_empty() { ul { @for line in lines { li { (ui::sentence(line)) } } } } }
 }
 
 pub(super) async fn list(page: Page) -> Reply {
-    let all = page.list(Link::api("/connectors")).await?;
+    let all: List<ConnectorView> = page.list(Link::api("/connectors")).await?;
     let (may_edit, may_sync) =
         (page.may("POST", "/connectors"), page.may("POST", "/connectors/{name}/sync"));
     let table = Table::new("Connectors").columns(&["Connector", "Source", "Status", "Latest sync"]).columns(if may_sync { &["Actions"] } else { &[] })
         .empty("No connector", "Without one, equipment lists and indicators arrive only as files, and work gets no tickets.")
         .paged(&page, &all)
-        .rows(all.items(), |one| html! {
-            @let link = Link::console("/admin/connectors").join(one["name"].text());
-            td { strong { (one["name"].text()) } small { "Every " (ui::duration(one["every_seconds"].number())) @if one["write_back"].flag() { " · writes back" } @if one["stage"].flag() { " · stages devices" } } }
+        .rows(&all.data, |one| html! {
+            @let link = Link::console("/admin/connectors").join(&one.name);
+            @let result = one.result.as_ref();
+            td { strong { (one.name) } small { "Every " (ui::duration(one.every_seconds.into())) @if one.write_back { " · writes back" } @if one.stage { " · stages devices" } } }
             td.anywhere {
-                (one["url"].text())
-                @for name in ["project", "work", "findings"] { @if let Some(value) = one[name].as_str() { small { (ui::label(name)) ": " (value) } } }
-                @if let Some(hunt) = one["result"]["hunt"].as_u64() { small { a href=(Link::console("/hunts").join(hunt)) { "Hunt " (hunt) } } }
+                (one.url)
+                @for (label, value) in [("Project", &one.project), ("Work", &one.work), ("Findings", &one.findings)] { @if let Some(value) = value { small { (label) ": " (value) } } }
+                @if let Some(hunt) = result.and_then(|result| result.hunt) { small { a href=(Link::console("/hunts").join(hunt)) { "Hunt " (hunt) } } }
             }
-            td { (ui::status(one["status"].text())) small { (ui::sentence(one["error"].text())) } }
+            td { (ui::status(one.status.as_str())) small { (ui::sentence(one.error.text())) } }
             td {
-                @if one["synced_at"].is_string() {
-                    (ui::ago(&page, &one["synced_at"]))
-                    details { summary { small { (ui::sentence(one["result"]["summary"].text())) } } (details(&one["result"])) }
-                } @else { "First sync " (ui::ago(&page, &one["due_at"])) }
+                @if one.synced_at.is_some() {
+                    (ui::ago(&page, one.synced_at))
+                    details { summary { small { (ui::sentence(result.map_or("", |result| &result.summary))) } } (result.map_or_default(details)) }
+                } @else { "First sync " (ui::ago(&page, one.due_at)) }
             }
             @if may_sync { td { div.row {
                 (parts::action(&page, link.clone().join("test"), "Preview", ""))
                 (parts::action(&page, link.clone().join("sync"), "Sync now", ""))
-                @if one["result"]["kept"].number() > 0 || one["type"] == "taxii" { (parts::action(&page, link.clone().join("sync").with("allow_removals", true), "Sync with removals", "Remove the entries that the source no longer has?")) }
+                @if result.is_some_and(|result| result.kept > 0) || one.kind == ConnectorType::Taxii { (parts::action(&page, link.clone().join("sync").with("allow_removals", true), "Sync with removals", "Remove the entries that the source no longer has?")) }
                 @if may_edit { (parts::action(&page, link.join("remove"), "Remove", "Remove this connector? Its list, networks and tickets stay. A feed's hunt ends.")) }
             } } }
         });
-    let is_serve = may_edit && page.optional(Link::api("/setup")).await?["machine"].is_object();
+    let is_serve = may_edit
+        && page
+            .optional(Link::api("/setup"))
+            .await?
+            .is_some_and(|setup: Setup| setup.machine.is_some());
     let kind = KINDS.iter().find(|one| one.name == page.query("type")).unwrap_or(&KINDS[0]);
     super::render(
         &page,
@@ -169,15 +177,17 @@ pub(super) async fn add(page: Page, form: Form) -> Reply {
 }
 
 pub(super) async fn preview(page: Page, Path(name): Path<String>, _: Form) -> Reply {
-    let result =
-        page.send("POST", Link::api("/connectors").join(&name).join("test"), &Value::Null).await?;
+    let result: SyncResult = page
+        .send("POST", Link::api("/connectors").join(&name).join("test"), &Value::Null)
+        .await?
+        .read()?;
     let heading = Heading::new(format!("Preview of {name}"))
         .parent("Connectors", Link::console("/admin/connectors"))
         .lead("Nothing was changed.");
     let form = Link::console("/admin/connectors").with("type", "taxii").with("name", &name);
-    page.render(heading, ui::card(&ui::sentence(result["summary"].text()), html! {
-        @if let collections @ [_, ..] = result["collections"].items() {
-            ul { @for one in collections { li { a href=(form.clone().with("url", one["url"].text())) { (one["title"].or(one["url"].text())) } } } }
+    page.render(heading, ui::card(&ui::sentence(&result.summary), html! {
+        @if let collections @ [_, ..] = result.collections.as_slice() {
+            ul { @for one in collections { li { a href=(form.clone().with("url", &one.url)) { (one.title.or_text(&one.url)) } } } }
         } @else {
             (details(&result))
             (parts::action(&page, Link::console("/admin/connectors").join(&name).join("sync"), "Sync now", ""))

@@ -1,24 +1,27 @@
 //! Enrolment tokens and the command that uses one.
 
+use wardmesh_model::sets::TokenState;
+use wardmesh_model::system::tokens::{TokenMade, TokenView};
+
 use crate::pages::parts;
 use crate::prelude::*;
 
-pub(super) async fn section(page: &Page, sensors: &Value) -> Result<Html, Failure> {
-    if !page.may("POST", "/enrolment-tokens") || page.sites.items().is_empty() {
+pub(super) async fn section(page: &Page, has_no_sensor: bool) -> Result<Html, Failure> {
+    if !page.may("POST", "/enrolment-tokens") || page.sites.data.is_empty() {
         return Ok(html! {});
     }
-    let tokens = page.all(Link::api("/enrolment-tokens")).await?;
+    let tokens: List<TokenView> = page.all(Link::api("/enrolment-tokens")).await?;
     let open: Vec<_> = tokens
-        .items()
+        .data
         .iter()
-        .filter(|token| token["state"] == "open" && parts::in_view(page, &token["site"]))
+        .filter(|token| token.state == TokenState::Open && parts::in_view(page, &[&token.site]))
         .collect();
     let table = Table::new("Open enrolment tokens").columns(&["Site", "Created by", "Used", "Expires", "Actions"]).rows(&open, |token| html! {
-        td { (page.site_title(token["site"].text())) small { (token["name"].text()) } }
-        td { (token["by"].text()) }
-        td { (token["used"].number()) " of " (token["uses"].number()) }
-        td { (ui::ago(page, &token["expires_at"])) }
-        td { (parts::action(page, Link::console("/admin/enrolments").join(token["id"].number()).join("revoke"), "Revoke", "")) }
+        td { (page.site_title(&token.site)) small { (token.name) } }
+        td { (token.by) }
+        td { (token.used) " of " (token.uses) }
+        td { (ui::ago(page, token.expires_at)) }
+        td { (parts::action(page, Link::console("/admin/enrolments").join(token.id).join("revoke"), "Revoke", "")) }
     });
     let form = page.form(Link::console("/admin/sensors"), html! {
         div.fields {
@@ -31,7 +34,7 @@ pub(super) async fn section(page: &Page, sensors: &Value) -> Result<Html, Failur
         button.primary { "Create enrolment command" }
     });
     Ok(
-        html! { (super::adder("Enrol a sensor", sensors, form)) @if !open.is_empty() { (ui::card("Open enrolment tokens", table)) } },
+        html! { (super::adder("Enrol a sensor", has_no_sensor, form)) @if !open.is_empty() { (ui::card("Open enrolment tokens", table)) } },
     )
 }
 
@@ -41,10 +44,10 @@ pub(super) async fn create(page: Page, form: Form) -> Reply {
     for name in ["uses", "ttl_seconds"] {
         request[name] = json!(parts::integer(&form, name)?);
     }
-    let token = page.send("POST", Link::api("/enrolment-tokens"), &request).await?;
-    let advice = html! { "It works until " (ui::time(&token["expires_at"])) ". The sensor appears in the list once it has enrolled." };
-    let command =
-        parts::shown_once(&page, "Run this on the sensor's host", token["command"].text(), advice);
+    let token: TokenMade =
+        page.send("POST", Link::api("/enrolment-tokens"), &request).await?.read()?;
+    let advice = html! { "It works until " (ui::time(token.expires_at)) ". The sensor appears in the list once it has enrolled." };
+    let command = parts::shown_once(&page, "Run this on the sensor's host", &token.command, advice);
     super::render(
         &page,
         "Sensors",

@@ -1,5 +1,12 @@
 //! The age of the vulnerability feeds, and imports of advisories, recalls, SBOMs and scanners' reports.
 
+use wardmesh_model::sets::Feed;
+use wardmesh_model::vulnerabilities::advisories::{DocumentKind, Imported};
+use wardmesh_model::vulnerabilities::feeds::Feeds;
+use wardmesh_model::vulnerabilities::recalls::RecallsImported;
+use wardmesh_model::vulnerabilities::sboms::SbomImported;
+use wardmesh_model::vulnerabilities::scan_import::ImportedScan;
+
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -8,31 +15,38 @@ const NVD_NOTICE: &str =
     "This product uses data from the NVD API but is not endorsed or certified by the NVD.";
 
 pub(super) async fn show(page: Page) -> Reply {
-    let feeds = page.get(Link::api("/feeds")).await?;
+    let feeds: Feeds = page.get(Link::api("/feeds")).await?;
     let table = Table::new("Feeds")
         .columns(&["Feed", "Status", "Data from", "Last checked"])
         .numbers(&["Entries"]);
-    let table = table.rows(feeds["feeds"].items(), |feed| {
-        let (name, purpose) = match feed["feed"].text() {
-            "csaf" => ("Security advisories (CSAF)", "Which products and versions are vulnerable"),
-            "kev" => ("Known exploited vulnerabilities (KEV)", "Which vulnerabilities attackers already use"),
-            "epss" => {
-                ("Exploit prediction scores (EPSS)", "Which vulnerabilities they are likely to use next")
+    let table = table.rows(&feeds.feeds, |feed| {
+        let (name, purpose) = match feed.feed {
+            Feed::Csaf => {
+                ("Security advisories (CSAF)", "Which products and versions are vulnerable")
             }
-            "nvd" => ("CVE records (NVD)", "Which systems, servers and toolkits are vulnerable"),
-            "osv" => ("Package records (OSV)", "Which packages and libraries are vulnerable"),
-            "recalls" => ("Recalls (openFDA)", "Which models their vendors have recalled"),
-            other => (other, ""),
+            Feed::Kev => (
+                "Known exploited vulnerabilities (KEV)",
+                "Which vulnerabilities attackers already use",
+            ),
+            Feed::Epss => (
+                "Exploit prediction scores (EPSS)",
+                "Which vulnerabilities they are likely to use next",
+            ),
+            Feed::Nvd => {
+                ("CVE records (NVD)", "Which systems, servers and toolkits are vulnerable")
+            }
+            Feed::Osv => ("Package records (OSV)", "Which packages and libraries are vulnerable"),
+            Feed::Recalls => ("Recalls (openFDA)", "Which models their vendors have recalled"),
         };
         html! {
             td { strong { (name) } small { (purpose) } }
             td {
-                (ui::status(feed["state"].text()))
-                @if let Some(left) = feed["left"].as_u64() { small { (ui::number(left)) " left to import" } }
-                @if feed["available"] == false { small { "Needs wardmesh cluster upgrade" } }
+                (ui::status(feed.state.as_str()))
+                @if let Some(left) = feed.left { small { (ui::number(left)) " left to import" } }
+                @if !feed.available { small { "Needs wardmesh cluster upgrade" } }
             }
-            @for name in ["as_of", "checked_at"] { td { (ui::ago(&page, &feed[name])) } }
-            td.num { (ui::number(feed["entries"].number())) }
+            @for time in [feed.as_of, feed.checked_at] { td { (ui::ago(&page, time)) } }
+            td.num { (ui::number(feed.entries)) }
         }
     });
     let import = |kind: &str, title: &str, formats: &str, fields: Html| {
@@ -74,91 +88,78 @@ pub(super) async fn show(page: Page) -> Reply {
 }
 
 pub(super) async fn import_advisory(page: Page, upload: Upload) -> Reply {
-    let answer = parts::import(&page, Link::api("/advisories/import"), &upload).await?;
-    if answer["skipped"].is_string() {
-        return parts::imported(&page, "Nothing was changed.", &json!([answer["skipped"]]));
+    let answer: Imported =
+        parts::import(&page, Link::api("/advisories/import"), &upload).await?.read()?;
+    if let Some(reason) = answer.skipped {
+        return parts::imported(&page, "Nothing was changed.", &[reason]);
     }
-    let mut remarks = answer["remarks"].items().to_vec();
-    if let count @ 1.. = answer["not_understood"].number() {
-        remarks.push(
-            format!(
-                "The versions of {} are not machine-readable. Compare them by hand.",
-                ui::plural(count, "product")
-            )
-            .into(),
-        );
+    let mut remarks = answer.remarks;
+    if let count @ 1.. = answer.not_understood {
+        remarks.push(format!(
+            "The versions of {} are not machine-readable. Compare them by hand.",
+            ui::plural(count, "product")
+        ));
     }
-    let kind = match answer["kind"].text() {
-        "known_exploited" => "KEV catalogue",
-        "epss" => "EPSS scores",
-        _ => "advisory",
-    };
-    let (id, count) = (answer["id"].text(), answer["cves"].number());
-    let summary = match answer["kind"].text() {
-        "records" if answer["advisories"].is_number() => format!(
+    let (id, count) = (answer.id, answer.cves);
+    let of_document = |kind| format!("Imported {kind} {id} with {}.", ui::plural(count, "CVE"));
+    let summary = match (answer.kind, answer.advisories) {
+        (DocumentKind::Advisory, _) => of_document("advisory"),
+        (DocumentKind::KnownExploited, _) => of_document("KEV catalogue"),
+        (DocumentKind::Epss, _) => of_document("EPSS scores"),
+        (DocumentKind::Records, Some(advisories)) => format!(
             "Imported {} and {}.",
-            ui::plural(answer["advisories"].number(), "advisory"),
+            ui::plural(advisories, "advisory"),
             ui::plural(count, "CVE record")
         ),
-        "records" => format!("Imported {}.", ui::plural(count, "CVE record")),
-        _ => format!("Imported {kind} {id} with {}.", ui::plural(count, "CVE")),
+        (DocumentKind::Records, None) => format!("Imported {}.", ui::plural(count, "CVE record")),
     };
-    if let count @ 1.. = answer["filtered"].number() {
+    if let Some(count @ 1..) = answer.filtered {
         let left_out = ui::plural(count, "record");
-        remarks.push(format!("Left out {left_out} about products that neither the inventory nor the catalogue has.").into());
+        remarks.push(format!(
+            "Left out {left_out} about products that neither the inventory nor the catalogue has."
+        ));
     }
-    if answer["kind"] == "advisory" && remarks.is_empty() {
-        return page.done(Link::console("/vulnerabilities").join(answer["id"].text()), &summary);
+    if answer.kind == DocumentKind::Advisory && remarks.is_empty() {
+        return page.done(Link::console("/vulnerabilities").join(id), &summary);
     }
-    parts::imported(&page, &summary, &remarks.into())
+    parts::imported(&page, &summary, &remarks)
 }
 
 pub(super) async fn import_recalls(page: Page, upload: Upload) -> Reply {
-    let answer = parts::import(&page, Link::api("/recalls/import"), &upload).await?;
-    let summary = format!(
-        "Imported {} and skipped {}.",
-        ui::plural(answer["imported"].number(), "recall"),
-        answer["skipped"].number()
-    );
-    let (mut remarks, read) = (
-        answer["reasons"].items().to_vec(),
-        answer["imported"].number() + answer["skipped"].number(),
-    );
-    if answer["total"].number() > read {
-        let total = ui::number(answer["total"].number());
-        remarks.push(
-            format!(
-                "The file has {} of {total} recalls. Import the other pages too.",
-                ui::number(read)
-            )
-            .into(),
-        );
+    let RecallsImported { imported, skipped, reasons: mut remarks, total } =
+        parts::import(&page, Link::api("/recalls/import"), &upload).await?.read()?;
+    let summary = format!("Imported {} and skipped {skipped}.", ui::plural(imported, "recall"));
+    let read = imported + skipped;
+    if let Some(total) = total.filter(|total| *total > read as u64) {
+        remarks.push(format!(
+            "The file has {} of {} recalls. Import the other pages too.",
+            ui::number(read),
+            ui::number(total)
+        ));
     }
-    parts::imported(&page, &summary, &remarks.into())
+    parts::imported(&page, &summary, &remarks)
 }
 
 pub(super) async fn import_scan(page: Page, upload: Upload) -> Reply {
     let target = Link::api("/scans/import").with("site", upload.form.get("site"));
-    let answer = parts::import(&page, target, &upload).await?;
-    let (results, devices) = (answer["results"].number(), answer["matched"].number());
+    let scan: ImportedScan = parts::import(&page, target, &upload).await?.read()?;
     let summary = format!(
         "Imported {} for {}.",
-        ui::plural(results, "result"),
-        ui::plural(devices, "device")
+        ui::plural(scan.results, "result"),
+        ui::plural(scan.matched, "device")
     );
-    parts::imported(&page, &summary, &answer["remarks"])
+    parts::imported(&page, &summary, &scan.remarks)
 }
 
 pub(super) async fn import_sbom(page: Page, upload: Upload) -> Reply {
     let target = ["vendor", "model", "firmware"]
         .iter()
         .fold(Link::api("/sboms/import"), |link, name| link.with(name, upload.form.get(name)));
-    let answer = parts::import(&page, target, &upload).await?;
-    let (components, devices) = (answer["component_count"].number(), answer["devices"].number());
+    let SbomImported { row, warnings } = parts::import(&page, target, &upload).await?.read()?;
     let summary = format!(
         "The SBOM has {} and applies to {}.",
-        ui::plural(components, "component"),
-        ui::plural(devices, "device")
+        ui::plural(row.component_count, "component"),
+        ui::plural(row.devices, "device")
     );
-    parts::imported(&page, &summary, &answer["warnings"])
+    parts::imported(&page, &summary, &warnings)
 }

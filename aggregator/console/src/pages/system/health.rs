@@ -1,8 +1,11 @@
 //! The checks of `wardmesh doctor` on one page.
 
 use axum::body::{Bytes, to_bytes};
+use serde::Deserialize;
 use tokio::runtime::Handle;
 use wardmesh_common::doctor::{Finding, Verdict};
+use wardmesh_common::id::NodeId;
+use wardmesh_model::system::cluster::{ClusterView, MemberView};
 
 use crate::api::Visitor;
 use crate::doctor::{self, Unanswered};
@@ -27,23 +30,30 @@ async fn metrics(visitor: &Visitor) -> Result<String, Unanswered> {
 }
 
 /// Runs the checks, the worst result first. They read synchronously, so this needs a thread that may block.
-fn examine(visitor: &Visitor, cluster: &Value, runtime: &Handle) -> Vec<Finding> {
+fn examine(
+    visitor: &Visitor,
+    cluster: &Value,
+    own: Option<NodeId>,
+    runtime: &Handle,
+) -> Vec<Finding> {
     let read = |path: &str, is_list: bool| {
         let link = link(path)?;
         runtime
             .block_on(async {
-                if is_list { visitor.all(link).await } else { visitor.get(link).await }
+                if is_list {
+                    visitor.take_json(link, usize::MAX).await
+                } else {
+                    visitor.get(link).await
+                }
             })
             .map_err(unanswered)
     };
     let own_node = |member: &Value, say: &mut dyn FnMut(Finding)| {
-        if member["id"] == cluster["node_id"] {
-            doctor::check_node(
-                member["name"].text(),
-                &read,
-                runtime.block_on(metrics(visitor)),
-                say,
-            );
+        // `check_cluster` reports a member that cannot be read.
+        if let Ok(member) = MemberView::deserialize(member)
+            && Some(member.id) == own
+        {
+            doctor::check_node(&member.name, &read, runtime.block_on(metrics(visitor)), say);
         }
     };
     let mut findings = Vec::new();
@@ -80,12 +90,16 @@ fn checks(page: &Page, name: &str, findings: &[Finding]) -> Html {
 }
 
 pub(super) async fn show(page: Page) -> Reply {
-    let (cluster, visitor, runtime) =
-        (page.get(Link::api("/cluster")).await?, Visitor::clone(&page), Handle::current());
-    let has_others = cluster["members"].items().len() > 1;
-    let mut findings = tokio::task::spawn_blocking(move || examine(&visitor, &cluster, &runtime))
-        .await
-        .map_err(Failure::internal)?;
+    let answer: Value = page.get(Link::api("/cluster")).await?;
+    // The checks report an answer that cannot be read.
+    let cluster = ClusterView::deserialize(&answer).ok();
+    let own = cluster.as_ref().map(|cluster| cluster.node_id);
+    let has_others = cluster.and_then(|cluster| cluster.members).is_some_and(|all| all.len() > 1);
+    let (visitor, runtime) = (Visitor::clone(&page), Handle::current());
+    let mut findings =
+        tokio::task::spawn_blocking(move || examine(&visitor, &answer, own, &runtime))
+            .await
+            .map_err(Failure::internal)?;
     let passed = findings.split_off(
         findings.partition_point(|one| matches!(one.verdict, Verdict::Bad | Verdict::Doubtful)),
     );

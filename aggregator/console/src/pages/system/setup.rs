@@ -6,6 +6,20 @@ mod server;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use serde::de::IgnoredAny;
+use wardmesh_model::access::settings::AccessView;
+use wardmesh_model::detection::settings::HostView;
+use wardmesh_model::inventory::networks::{NetworkSource, NetworkView};
+use wardmesh_model::segmentation::policies::PolicyView;
+use wardmesh_model::sets::FeedState;
+use wardmesh_model::sets::{HostRole, SinkType};
+use wardmesh_model::system::cluster::{BackupView, ClusterView};
+use wardmesh_model::system::faults::Fault;
+use wardmesh_model::system::setup::{MachineStatus, Setup};
+use wardmesh_model::system::sinks::SinkView;
+use wardmesh_model::system::sites::{SiteHealth, SiteView};
+use wardmesh_model::vulnerabilities::feeds::{FeedStatus, Feeds};
+
 use crate::pages::inventory::devices::look_alikes;
 use crate::pages::segmentation::networks;
 use crate::pages::vulnerabilities::coverage::is_of_mirror;
@@ -46,15 +60,13 @@ impl Check {
     }
 
     fn of_count(count: usize, noun: &str, otherwise: &str) -> Self {
-        Self::new(count > 0, ui::plural(count as u64, noun), otherwise)
+        Self::new(count > 0, ui::plural(count, noun), otherwise)
     }
 }
 
 pub(crate) struct Checklist {
-    /// The answer of `/setup`.
-    state: Value,
-    /// The answer of `/access`.
-    access: Value,
+    setup: Option<Setup>,
+    access: Option<AccessView>,
     /// In the order of [`STEPS`]; `None` if the visitor may not know.
     checks: Vec<Option<Check>>,
     may_change: bool,
@@ -66,10 +78,14 @@ pub(crate) fn routes() -> Router {
         .route("/console/setup/{step}", post(forms::submit))
 }
 
-async fn check(page: &Page, step: &str, machine: &Value) -> Result<Option<Check>, Failure> {
+async fn check(
+    page: &Page,
+    step: &str,
+    machine: Option<&MachineStatus>,
+) -> Result<Option<Check>, Failure> {
     let route = match step {
         "site" | "network" | "certificate" | "recovery" => {
-            return Ok(server::check(page, step, machine));
+            return Ok(machine.map(|machine| server::check(page, step, machine)));
         }
         "traffic" => return Ok(Some(traffic(page))),
         "look-alikes" => return fleets(page).await,
@@ -85,62 +101,64 @@ async fn check(page: &Page, step: &str, machine: &Value) -> Result<Option<Check>
     if !page.may("GET", route) {
         return Ok(None);
     }
-    let is_list = !matches!(route, "/feeds" | "/cluster" | "/access");
-    let answer = if is_list {
-        page.all(Link::api(route)).await?
-    } else {
-        page.get(Link::api(route)).await?
-    };
-    let count = |is_counted: fn(&Value) -> bool| {
-        answer["data"].as_array().into_iter().flatten().filter(|one| is_counted(one)).count()
-    };
+    let source = Link::api(route);
     Ok(Some(match step {
-        "networks" => Check::of_count(
-            count(|one| one["source"] == "configured"),
-            "network",
-            "No subnet is listed",
-        ),
-        "feeds" => feeds(&answer, machine),
-        "equipment" => Check::of_count(count(|_| true), "list", "No list is imported"),
-        "scanners" => {
-            Check::of_count(count(|one| one["role"] == "scanner"), "scanner", "No scanner is named")
+        "networks" => {
+            let all: List<NetworkView> = page.all(source).await?;
+            let listed = all.data.iter().filter(|one| one.source == NetworkSource::Configured);
+            Check::of_count(listed.count(), "network", "No subnet is listed")
         }
-        "mail" => Check::of_count(
-            count(|one| one["type"] == "email" && one["error"].is_null()),
-            "mail notification",
-            "No mail is sent",
-        ),
-        "people" => Check::new(
-            answer["people"].number() > 1,
-            format!("{} people", answer["people"].number()),
-            "Nobody else has an account",
-        ),
-        "contain" => contained(page, &answer),
-        "backups" => backups(page, &answer["latest_backup"], machine),
+        "feeds" => feeds(&page.get(source).await?, machine),
+        "equipment" => {
+            let all: List<IgnoredAny> = page.all(source).await?;
+            Check::of_count(all.data.len(), "list", "No list is imported")
+        }
+        "scanners" => {
+            let all: List<HostView> = page.all(source).await?;
+            let scanners = all.data.iter().filter(|one| one.role == HostRole::Scanner);
+            Check::of_count(scanners.count(), "scanner", "No scanner is named")
+        }
+        "mail" => {
+            let all: List<SinkView> = page.all(source).await?;
+            let working =
+                all.data.iter().filter(|one| one.kind == SinkType::Email && one.error.is_none());
+            Check::of_count(working.count(), "mail notification", "No mail is sent")
+        }
+        "people" => {
+            let AccessView { people, .. } = page.get(source).await?;
+            Check::new(people > 1, format!("{people} people"), "Nobody else has an account")
+        }
+        "contain" => contained(page, &page.all(source).await?.data),
+        "backups" => {
+            let cluster: ClusterView = page.get(source).await?;
+            backups(page, cluster.latest_backup.flatten().as_ref(), machine)
+        }
         _ => {
-            let risks: Vec<_> = answer["recommendations"]
-                .items()
-                .iter()
-                .map(|one| ui::sentence(one["risk"].text()))
-                .collect();
+            let AccessView { recommendations, .. } = page.get(source).await?;
+            let risks: Vec<_> = recommendations.iter().map(|one| ui::sentence(&one.risk)).collect();
             Check::new(risks.is_empty(), "The recommended settings are on", risks.join(". "))
         }
     }))
 }
 
+/// The faults of all sites, or none if the visitor may not read them.
+fn faults(page: &Page) -> impl Iterator<Item = &Fault> {
+    page.faults.iter().flat_map(|all| &all.faults)
+}
+
 fn traffic(page: &Page) -> Check {
-    let has_devices = |site: &Value| site["devices"].number() > 0;
-    let is_live =
-        |site: &&Value| has_devices(site) && matches!(site["health"].text(), "ok" | "degraded");
-    let live = page.sites.items().iter().filter(is_live).count() as u64;
-    let is_of_traffic = |fault: &&Value| {
-        fault["check"] == "capture" && fault["failed"].flag() || is_of_mirror(fault)
+    let has_devices = |site: &SiteView| site.devices > 0;
+    let is_live = |site: &&SiteView| {
+        has_devices(site) && matches!(site.health, SiteHealth::Ok | SiteHealth::Degraded)
     };
-    if let Some(fault) = page.faults["faults"].items().iter().find(is_of_traffic) {
-        let says = ["message", "remedy"].map(|part| ui::sentence(fault[part].text())).join(". ");
+    let live = page.sites.data.iter().filter(is_live).count();
+    let is_of_traffic =
+        |fault: &&Fault| fault.check == "capture" && fault.failed || is_of_mirror(fault);
+    if let Some(fault) = faults(page).find(is_of_traffic) {
+        let says = format!("{}. {}", ui::sentence(&fault.message), ui::sentence(&fault.remedy));
         return Check { is_done: false, says };
     }
-    let otherwise = match page.sites.items().iter().any(has_devices) {
+    let otherwise = match page.sites.data.iter().any(has_devices) {
         true => "Devices were found, but no live traffic arrives",
         false => "No traffic has arrived",
     };
@@ -152,50 +170,46 @@ async fn fleets(page: &Page) -> Result<Option<Check>, Failure> {
         return Ok(None);
     }
     let source = look_alikes::source(page).without("site").with("max_age", "1h");
-    let open = match page.take(source, 1).await?.items() {
+    let open = match page.take::<IgnoredAny>(source, 1).await?.data.as_slice() {
         [] => look_alikes::obstacle(page).await?,
         _ => Some("Groups of look-alikes wait for a name"),
     };
     Ok(Some(Check::new(open.is_none(), look_alikes::NONE_WAITING, open.unwrap_or_default())))
 }
 
-fn contained(page: &Page, policies: &Value) -> Check {
-    let by_network = policies.items().iter().filter(|one| !one["networks"].items().is_empty());
-    let rollouts = by_network.flat_map(|policy| policy["sites"].items());
-    let protected = rollouts.filter(|one| one["protected_devices"].number() > 0);
-    let sites = BTreeSet::from_iter(protected.map(|one| one["site"].text())).len();
-    let all = page.sites.items().len();
-    let says = format!("Rules are deployed at {sites} of {}", ui::plural(all as u64, "site"));
+fn contained(page: &Page, policies: &[PolicyView]) -> Check {
+    let by_network = policies.iter().filter(|one| !one.networks.is_empty());
+    let rollouts = by_network.flat_map(|policy| &policy.sites);
+    let protected = rollouts.filter(|one| one.protected_devices.is_some_and(|count| count > 0));
+    let sites = BTreeSet::from_iter(protected.map(|one| &one.site)).len();
+    let all = page.sites.data.len();
+    let says = format!("Rules are deployed at {sites} of {}", ui::plural(all, "site"));
     Check {
         is_done: sites > 0,
         says: if sites > 0 { says } else { "No network is contained".to_owned() },
     }
 }
 
-fn feeds(feeds: &Value, machine: &Value) -> Check {
-    let fault = match (machine["feeds_error"].as_str(), feeds["warnings"].items()) {
-        _ if machine["feeds_running"].flag() => update_progress(feeds),
-        (Some(error), _) => format!("The update failed: {error}"),
-        (None, []) if machine["daily_feeds"] == false => {
+fn feeds(feeds: &Feeds, machine: Option<&MachineStatus>) -> Check {
+    let fault = match machine {
+        Some(MachineStatus { feeds_running: true, .. }) => update_progress(&feeds.feeds),
+        Some(MachineStatus { feeds_error: Some(error), .. }) => {
+            format!("The update failed: {error}")
+        }
+        Some(MachineStatus { daily_feeds: false, .. }) if feeds.warnings.is_empty() => {
             "The feeds are current, but not updated daily".to_owned()
         }
-        (None, warnings) => {
-            warnings.iter().map(|one| ui::sentence(one.text())).collect::<Vec<_>>().join(". ")
-        }
+        _ => feeds.warnings.iter().map(|one| ui::sentence(one)).collect::<Vec<_>>().join(". "),
     };
     Check::new(fault.is_empty(), "The feeds are current", fault)
 }
 
 /// The feeds that a running update has finished, and the one that it is storing.
-fn update_progress(feeds: &Value) -> String {
-    let all = feeds["feeds"].items();
-    let current = all.iter().filter(|one| one["state"] == "current").count();
-    let storing = all.iter().find(|one| one["left"].number() > 0).map(|one| {
-        format!(
-            ", and {} has {} to go",
-            ui::label(one["feed"].text()),
-            ui::number(one["left"].number())
-        )
+fn update_progress(all: &[FeedStatus]) -> String {
+    let current = all.iter().filter(|one| one.state == FeedState::Current).count();
+    let storing = all.iter().find_map(|one| {
+        let left = one.left.filter(|left| *left > 0)?;
+        Some(format!(", and {} has {} to go", ui::label(one.feed.as_str()), ui::number(left)))
     });
     format!(
         "An update is running: {current} of {} feeds are current{}",
@@ -204,40 +218,36 @@ fn update_progress(feeds: &Value) -> String {
     )
 }
 
-fn backups(page: &Page, latest: &Value, machine: &Value) -> Check {
-    let age = ui::timestamp(&page.sites["meta"]["as_of"])
-        .zip(ui::timestamp(&latest["at"]))
-        .map(|(now, at)| now.since(at));
-    let says = match machine["backup_error"].as_str() {
-        Some(error) => format!("The backup failed: {error}"),
-        None if machine["backup_key_unsaved"].flag() => "Save the backups' key".to_owned(),
-        None if machine["backup_running"].flag() => "A backup is running".to_owned(),
-        None => format!("Latest backup: {}", page.prose(&crate::doctor::describe_backup(latest))),
+fn backups(page: &Page, latest: Option<&BackupView>, machine: Option<&MachineStatus>) -> Check {
+    let says = match machine {
+        Some(MachineStatus { backup_error: Some(error), .. }) => {
+            return Check { is_done: false, says: format!("The backup failed: {error}") };
+        }
+        Some(MachineStatus { backup_key_unsaved: true, .. }) => {
+            return Check { is_done: false, says: "Save the backups' key".to_owned() };
+        }
+        Some(MachineStatus { backup_running: true, .. }) => "A backup is running".to_owned(),
+        _ => format!("Latest backup: {}", page.prose(&crate::doctor::backup_in_words(latest))),
     };
-    Check {
-        is_done: machine["backup_error"].is_null()
-            && !machine["backup_key_unsaved"].flag()
-            && age.is_some_and(|age| age <= BACKUP_AGE_MAX),
-        says,
-    }
+    let Time(now) = page.sites.meta.as_of;
+    Check { is_done: latest.is_some_and(|backup| now.since(backup.at.0) <= BACKUP_AGE_MAX), says }
 }
 
 impl Checklist {
     pub(crate) async fn read(page: &Page) -> Result<Self, Failure> {
-        let (state, mut checks) = (page.optional(Link::api("/setup")).await?, Vec::new());
+        let setup: Option<Setup> = page.optional(Link::api("/setup")).await?;
+        let machine = setup.as_ref().and_then(|setup| setup.machine.as_ref());
+        let mut checks = Vec::new();
         for (step, ..) in STEPS {
-            checks.push(check(page, step, &state["machine"]).await?);
+            checks.push(check(page, step, machine).await?);
         }
-        let access = if state["machine"].is_object() {
-            page.optional(Link::api("/access")).await?
-        } else {
-            Value::Null
-        };
-        Ok(Self { state, access, checks, may_change: page.may("PUT", "/setup") })
+        let access =
+            if machine.is_some() { page.optional(Link::api("/access")).await? } else { None };
+        Ok(Self { setup, access, checks, may_change: page.may("PUT", "/setup") })
     }
 
     fn is_skipped(&self, step: &str) -> bool {
-        self.state["skipped"].items().iter().any(|one| one == step)
+        self.setup.iter().flat_map(|setup| &setup.skipped).any(|one| one == step)
     }
 
     fn open(&self) -> Vec<&'static str> {
@@ -260,7 +270,8 @@ async fn show(page: Page) -> Reply {
 }
 
 pub(crate) async fn render(page: &Page, title: &str, checklist: &Checklist) -> Reply {
-    let (machine, next) = (&checklist.state["machine"], checklist.open().first().copied());
+    let machine = checklist.setup.as_ref().and_then(|setup| setup.machine.as_ref());
+    let next = checklist.open().first().copied();
     let steps = html! {
         @for ((step, title, purpose), check) in STEPS.into_iter().zip(&checklist.checks) {
             @if let Some(check) = check {
@@ -272,7 +283,7 @@ pub(crate) async fn render(page: &Page, title: &str, checklist: &Checklist) -> R
                         }
                         div.stack {
                             p { (purpose) }
-                            (server::form(page, step, machine, &checklist.access).unwrap_or_else(|| forms::of(page, step, machine)))
+                            (machine.and_then(|machine| server::form(page, step, machine, checklist.access.as_ref())).unwrap_or_else(|| forms::of(page, step, machine)))
                             @if checklist.may_change && !check.is_done { (forms::skip(page, step, checklist.is_skipped(step))) }
                         }
                     }
@@ -280,7 +291,7 @@ pub(crate) async fn render(page: &Page, title: &str, checklist: &Checklist) -> R
             }
         }
     };
-    let is_waiting = machine["backup_running"].flag();
+    let is_waiting = machine.is_some_and(|machine| machine.backup_running);
     let lead = if next.is_some() {
         "Each step checks its own result. Skip those that do not apply."
     } else {
@@ -291,7 +302,7 @@ pub(crate) async fn render(page: &Page, title: &str, checklist: &Checklist) -> R
             div.card { ol.list.checklist { (steps) } }
             div.stack {
                 (super::captures::card(page).await?)
-                @if page.sites.items().iter().all(|site| site["devices"].number() == 0) { (ui::card("Without traffic", html! {
+                @if page.sites.data.iter().all(|site| site.devices == 0) { (ui::card("Without traffic", html! {
                     p.muted { "An equipment list is enough to find equipment that an advisory or recall affects." }
                     p { a href="/console/devices/cmms" { "Start with an equipment list" } }
                     p { a href="/console/vulnerabilities" { "See which listed equipment is vulnerable" } }

@@ -1,11 +1,14 @@
 //! Destinations for notifications and SIEM export.
 
+use wardmesh_model::sets::{SinkType, Topic};
+use wardmesh_model::system::sinks::{SinkTest, SinkView};
+
 use crate::pages::parts;
 use crate::prelude::*;
 
 /// A sink type and the fields that it needs.
 struct Kind {
-    name: &'static str,
+    name: SinkType,
     example: &'static str,
     /// The default first.
     formats: &'static [&'static str],
@@ -14,30 +17,30 @@ struct Kind {
 
 #[rustfmt::skip]
 const KINDS: [Kind; 5] = [
-    Kind { name: "email", example: "smtp://mail.example.org", formats: &[], secret: Some("Password file") },
-    Kind { name: "webhook", example: "https://soar.example.org/in", formats: &["json", "slack", "teams", "ocsf", "ecs", "cef", "cloudevents"], secret: Some("Signing key file") },
-    Kind { name: "syslog", example: "tls://siem.example.org", formats: &["cef", "json", "ocsf", "ecs"], secret: None },
-    Kind { name: "splunk", example: "https://splunk.example.org:8088", formats: &["json", "ocsf", "ecs", "cef"], secret: Some("HEC token file") },
-    Kind { name: "alertmanager", example: "http://alertmanager:9093", formats: &[], secret: Some("Bearer token file") },
+    Kind { name: SinkType::Email, example: "smtp://mail.example.org", formats: &[], secret: Some("Password file") },
+    Kind { name: SinkType::Webhook, example: "https://soar.example.org/in", formats: &["json", "slack", "teams", "ocsf", "ecs", "cef", "cloudevents"], secret: Some("Signing key file") },
+    Kind { name: SinkType::Syslog, example: "tls://siem.example.org", formats: &["cef", "json", "ocsf", "ecs"], secret: None },
+    Kind { name: SinkType::Splunk, example: "https://splunk.example.org:8088", formats: &["json", "ocsf", "ecs", "cef"], secret: Some("HEC token file") },
+    Kind { name: SinkType::Alertmanager, example: "http://alertmanager:9093", formats: &[], secret: Some("Bearer token file") },
 ];
 
-const TOPICS: [(&str, &str, &str); 8] = [
-    ("findings", "Findings", "New and escalated ones"),
-    ("digest", "Daily digest", "Findings below the lowest severity"),
-    ("exposures", "Exposures", "Newly vulnerable devices"),
-    ("work", "Work", "New and overdue items"),
-    ("assignments", "Assignments", "Mail to each owner"),
-    ("views", "Views and reports", "Scheduled ones"),
-    ("audit", "Audit log", "Every entry"),
-    ("heartbeat", "Heartbeat", "Shows that Wardmesh runs"),
+const TOPICS: [(Topic, &str, &str); 8] = [
+    (Topic::Findings, "Findings", "New and escalated ones"),
+    (Topic::Digest, "Daily digest", "Findings below the lowest severity"),
+    (Topic::Exposures, "Exposures", "Newly vulnerable devices"),
+    (Topic::Work, "Work", "New and overdue items"),
+    (Topic::Assignments, "Assignments", "Mail to each owner"),
+    (Topic::Views, "Views and reports", "Scheduled ones"),
+    (Topic::Audit, "Audit log", "Every entry"),
+    (Topic::Heartbeat, "Heartbeat", "Shows that Wardmesh runs"),
 ];
 
-fn topics(kind: &str, is_chosen: impl Fn(&str) -> bool) -> Html {
+fn topics(kind: SinkType, is_chosen: impl Fn(Topic) -> bool) -> Html {
     html! {
         fieldset.choices {
             legend { "Topics" }
-            @for (topic, label, hint) in TOPICS.into_iter().filter(|(topic, ..)| !matches!(*topic, "assignments" | "digest") || kind == "email" || is_chosen(topic)) {
-                (Field::new("topics", label).value(topic).hint(hint).checkbox(is_chosen(topic)))
+            @for (topic, label, hint) in TOPICS.into_iter().filter(|&(topic, ..)| !matches!(topic, Topic::Assignments | Topic::Digest) || kind == SinkType::Email || is_chosen(topic)) {
+                (Field::new("topics", label).value(topic.as_str()).hint(hint).checkbox(is_chosen(topic)))
             }
         }
     }
@@ -49,15 +52,14 @@ fn chosen_topics(form: &Form) -> Result<Vec<&str>, Failure> {
         .ok_or_else(|| Failure::invalid("Tick at least one topic."))
 }
 
-fn editor(page: &Page, sink: &Value) -> Html {
-    let has = |list: &str, value: &str| sink[list].items().iter().any(|one| one == value);
-    page.form(Link::console("/admin/sinks").join(sink["name"].text()), html! {
+fn editor(page: &Page, sink: &SinkView) -> Html {
+    page.form(Link::console("/admin/sinks").join(&sink.name), html! {
         div.fields {
-            @if sink["type"] == "email" { (Field::new("to", "Recipients").value(&sink["to"].plain()).text()) }
-            (Field::new("min_severity", "Lowest severity").value(sink["min_severity"].text()).keywords(&parts::SEVERITIES))
+            @if sink.kind == SinkType::Email { (Field::new("to", "Recipients").value(&sink.to.join(", ")).text()) }
+            (Field::new("min_severity", "Lowest severity").value(sink.min_severity.as_str()).keywords(&parts::SEVERITIES))
         }
-        (topics(sink["type"].text(), |topic| has("topics", topic)))
-        (parts::chosen_sites(page, |id| has("sites", id)))
+        (topics(sink.kind, |topic| sink.topics.contains(&topic)))
+        (parts::chosen_sites(page, |id| sink.sites.iter().any(|site| site.as_str() == id)))
         div.row { button.primary { "Save notification" } a.button href=(page.here().without("edit")) { "Cancel" } }
     })
 }
@@ -72,42 +74,45 @@ pub(super) async fn edit(page: Page, Path(name): Path<String>, form: Form) -> Re
 }
 
 pub(super) async fn list(page: Page) -> Reply {
-    let (sinks, may_edit) = (page.list(Link::api("/sinks")).await?, page.may("POST", "/sinks"));
+    let sinks: List<SinkView> = page.list(Link::api("/sinks")).await?;
+    let may_edit = page.may("POST", "/sinks");
     let table = Table::new("Notifications")
         .columns(&["Notification", "Destination", "Sends", "Status"])
         .numbers(&["Delivered", "Waiting"])
         .columns(if may_edit { &["Actions"] } else { &[] })
         .empty("Nobody is notified yet", "Without one, findings are seen only by those who open Wardmesh.")
         .paged(&page, &sinks)
-        .rows(sinks.items(), |sink| html! {
-            @let link = Link::console("/admin/sinks").join(sink["name"].text());
-            td { strong { (sink["name"].text()) } small { (ui::label(sink["type"].text())) " · " (ui::label(sink["format"].text())) } }
-            td.anywhere { (sink["url"].text()) small { (sink["to"].plain()) } }
-            td { (ui::sentence(&sink["topics"].plain())) small { (parts::scope(&page, &sink["sites"])) " · " (sink["min_severity"].text()) " and above" } }
+        .rows(&sinks.data, |sink| html! {
+            @let link = Link::console("/admin/sinks").join(&sink.name);
+            @let topics = Vec::from_iter(sink.topics.iter().map(|topic| topic.as_str()));
+            td { strong { (sink.name) } small { (ui::label(sink.kind.as_str())) " · " (ui::label(sink.format.as_str())) } }
+            td.anywhere { (sink.url) small { (sink.to.join(", ")) } }
+            td { (ui::sentence(&topics.join(", "))) small { (parts::scope(&page, &sink.sites)) " · " (sink.min_severity.as_str()) " and above" } }
             td {
-                (ui::status(sink["status"].text())) small { (sink["error"].text()) }
-                @if let missed @ 1.. = sink["missed"].number() { small { (ui::plural(missed, "change")) " never delivered" } }
+                (ui::status(sink.status.as_str())) small { (sink.error.text()) }
+                @if let missed @ 1.. = sink.missed { small { (ui::plural(missed, "change")) " never delivered" } }
             }
-            td.num { (ui::number(sink["delivered"].number())) @if sink["delivered_at"].is_string() { small { (ui::ago(&page, &sink["delivered_at"])) } } }
-            td.num { (ui::number(sink["backlog"].number())) }
+            td.num { (ui::number(sink.delivered)) @if sink.delivered_at.is_some() { small { (ui::ago(&page, sink.delivered_at)) } } }
+            td.num { (ui::number(sink.backlog)) }
             @if may_edit { td { div.row {
-                a.button.small href=(page.here().with("edit", sink["name"].text())) { "Edit" }
+                a.button.small href=(page.here().with("edit", &sink.name)) { "Edit" }
                     (parts::action(&page, link.clone().join("test"), "Send test", ""))
                 (parts::action(&page, link.join("remove"), "Remove", "Remove this notification and drop its undelivered messages?"))
             } } }
         });
-    let kind = KINDS.iter().find(|kind| kind.name == page.query("type")).unwrap_or(&KINDS[0]);
+    let kind =
+        KINDS.iter().find(|kind| kind.name.as_str() == page.query("type")).unwrap_or(&KINDS[0]);
     super::render(
         &page,
         "Notifications",
         "Send findings, new exposures and audit entries to email, chat or a SIEM.",
         html! {
             (table)
-            @if let Some(sink) = sinks.items().iter().find(|sink| may_edit && sink["name"] == page.query("edit")) {
-                (ui::card(&format!("Edit {}", sink["name"].text()), editor(&page, sink)))
+            @if let Some(sink) = sinks.data.iter().find(|sink| may_edit && sink.name == page.query("edit")) {
+                (ui::card(&format!("Edit {}", sink.name), editor(&page, sink)))
             } @else if may_edit {
                 (ui::card("Add a notification", html! {
-                    (ui::tabs("Types", KINDS.map(|one| (ui::label(one.name), page.here().with("type", one.name), one.name == kind.name))))
+                    (ui::tabs("Types", KINDS.map(|one| (ui::label(one.name.as_str()), page.here().with("type", one.name), one.name == kind.name))))
                     (page.form(Link::console("/admin/sinks"), fields(&page, kind)))
                 }))
             }
@@ -118,14 +123,14 @@ pub(super) async fn list(page: Page) -> Reply {
 fn fields(page: &Page, kind: &Kind) -> Html {
     let url = Field::new("url", "Destination").placeholder(kind.example);
     html! {
-        (ui::hidden("type", kind.name))
+        (ui::hidden("type", kind.name.as_str()))
         div.fields {
             (Field::new("name", "Name").required().text())
-            @if kind.name == "webhook" {
+            @if kind.name == SinkType::Webhook {
                 (url.text())
                 (Field::new("url_file", "Or a file with the URL").hint("For Slack, Teams and other URLs that hold a secret.").text())
             } @else { (url.required().text()) }
-            @if kind.name == "email" {
+            @if kind.name == SinkType::Email {
                 (Field::new("to", "Recipients").hint("Separate them with commas. Assignments go to their owners instead.").text())
                 (Field::new("from", "Sender (optional)").text())
                 (Field::new("username", "SMTP user (optional)").text())
@@ -134,7 +139,7 @@ fn fields(page: &Page, kind: &Kind) -> Html {
             @if !kind.formats.is_empty() { (Field::new("format", "Format").keywords(kind.formats)) }
             (Field::new("min_severity", "Lowest severity").value("medium").keywords(&parts::SEVERITIES))
         }
-        (topics(kind.name, |topic| matches!(topic, "findings" | "exposures" | "assignments")))
+        (topics(kind.name, |topic| matches!(topic, Topic::Findings | Topic::Exposures | Topic::Assignments)))
         (parts::some_sites(page))
         details {
             summary { "More options" }
@@ -177,11 +182,13 @@ pub(super) async fn add(page: Page, form: Form) -> Reply {
 }
 
 pub(super) async fn test(page: Page, Path(name): Path<String>, _: Form) -> Reply {
-    let sent = page.send("POST", Link::api("/sinks").join(name).join("test"), &Value::Null).await?;
+    let sent: SinkTest = page
+        .send("POST", Link::api("/sinks").join(name).join("test"), &Value::Null)
+        .await?
+        .read()?;
     page.done(
         page.back(),
-        format!("Test message sent from {}. {}", sent["node"].text(), sent["note"].text())
-            .trim_end(),
+        format!("Test message sent from {}. {}", sent.node, sent.note.text()).trim_end(),
     )
 }
 

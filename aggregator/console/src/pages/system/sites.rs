@@ -1,5 +1,7 @@
 //! Sites and their settings.
 
+use wardmesh_model::system::sites::{SiteHealth, SiteView};
+
 use super::{contacts, networks};
 use crate::pages::parts;
 use crate::prelude::*;
@@ -10,23 +12,23 @@ pub(super) async fn list(page: Page) -> Reply {
         .numbers(&["Sensors", "Devices"])
         .empty("No sites yet", "A site is a hospital or clinic with its own network. Add one, then enrol a sensor there.")
         .export(&Link::api("/sites"))
-        .rows(page.sites.items().iter().filter(|site| parts::in_view(&page, &site["id"])), |site| html! {
-            @let id = site["id"].text();
+        .rows(page.sites.data.iter().filter(|site| parts::in_view(&page, &[&site.id])), |site| html! {
+            @let id = site.id.as_str();
             td.name { a href=(Link::console("/admin/sites").join(id)) { (page.site_title(id)) } small { code { (id) } } }
             td {
-                (ui::status(site["health"].text())) small { (explain(site["health"].text())) }
-                @if site["ends_at"].is_string() { small { "End date " (ui::time(&site["ends_at"])) } }
+                (ui::status(site.health.as_str())) small { (explain(site.health)) }
+                @if site.ends_at.is_some() { small { "End date " (ui::time(site.ends_at)) } }
             }
-            td { (ui::ago(&page, &site["last_received"])) }
+            td { (ui::ago(&page, site.last_received)) }
             td {
-                @match ui::timestamp(&site["learning_until"]) {
+                @match site.learning_until {
                     None => "Waiting for traffic",
-                    end if end > ui::timestamp(&page.sites["meta"]["as_of"]) => { "Learning ends " (ui::ago(&page, &site["learning_until"])) },
-                    _ => "Learned",
+                    Some(end) if end > page.sites.meta.as_of => { "Learning ends " (ui::ago(&page, end)) },
+                    Some(_) => "Learned",
                 }
             }
-            td.num { a href=(Link::console("/admin/sensors").with("site", id)) { (site["sensors"].number()) } }
-            td.num { a href=(Link::console("/devices").with("site", id).with("seen", true)) { (ui::number(site["devices"].number())) } }
+            td.num { a href=(Link::console("/admin/sensors").with("site", id)) { (site.sensors) } }
+            td.num { a href=(Link::console("/devices").with("site", id).with("seen", true)) { (ui::number(site.devices)) } }
         });
     let form = page.form(Link::console("/admin/sites"), html! {
         div.fields {
@@ -41,26 +43,26 @@ pub(super) async fn list(page: Page) -> Reply {
         "Sites",
         "Open a site for its networks, contacts and do-not-block list.",
         html! {
-            (table) @if page.may("POST", "/sites") { (super::adder("Add a site", &page.sites, form)) }
+            (table) @if page.may("POST", "/sites") { (super::adder("Add a site", page.sites.data.is_empty(), form)) }
         },
     )
 }
 
-fn explain(health: &str) -> &'static str {
+const fn explain(health: SiteHealth) -> &'static str {
     match health {
-        "degraded" => "A sensor is offline or sees no traffic",
-        "silent" => "All sensors are offline",
-        "blind" => "No sensor sees any traffic",
-        "unwatched" => "No sensor reports from here",
-        _ => "",
+        SiteHealth::Degraded => "A sensor is offline or sees no traffic",
+        SiteHealth::Silent => "All sensors are offline",
+        SiteHealth::Blind => "No sensor sees any traffic",
+        SiteHealth::Unwatched => "No sensor reports from here",
+        SiteHealth::Ok | SiteHealth::Retired | SiteHealth::Unknown => "",
     }
 }
 
-pub(super) fn find<'a>(page: &'a Page, id: &str) -> Result<&'a Value, Failure> {
+pub(super) fn find<'a>(page: &'a Page, id: &str) -> Result<&'a SiteView, Failure> {
     page.sites
-        .items()
+        .data
         .iter()
-        .find(|site| site["id"] == id)
+        .find(|site| site.id.as_str() == id)
         .ok_or_else(|| Failure::not_found("There is no such site."))
 }
 
@@ -85,12 +87,12 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     let protected = networks::do_not_block(&page, &id).await?;
     let sensors = Link::console("/admin/sensors").with("site", &id);
     let heading = Heading::new(page.site_title(&id)).parent("Sites", Link::console("/admin")).lead(html! {
-        (ui::status(site["health"].text())) " "
-        a href=(Link::console("/devices").with("site", &id).with("seen", true)) { (ui::plural(site["devices"].number(), "device")) } " · "
-        a href=(sensors) { (ui::plural(site["sensors"].number(), "sensor")) }
+        (ui::status(site.health.as_str())) " "
+        a href=(Link::console("/devices").with("site", &id).with("seen", true)) { (ui::plural(site.devices, "device")) } " · "
+        a href=(sensors) { (ui::plural(site.sensors, "sensor")) }
     });
     page.render(heading, html! {
-        @if site["sensors"] == 0 && site["retired_at"].is_null() {
+        @if site.sensors == 0 && site.retired_at.is_none() {
             (ui::notice(Tone::Info, "This site has no sensor", html! { a href=(sensors) { "Enrol a sensor" } " to see its devices." }))
         }
         (networks)
@@ -99,16 +101,16 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
     })
 }
 
-fn settings(page: &Page, site: &Value) -> Html {
-    let here = Link::console("/admin/sites").join(site["id"].text());
+fn settings(page: &Page, site: &SiteView) -> Html {
+    let here = Link::console("/admin/sites").join(site.id.as_str());
     html! {
         (page.form(here.clone(), html! {
-            div.filters { (Field::new("title", "Site name").value(site["title"].text()).required().text()) button { "Rename" } }
+            div.filters { (Field::new("title", "Site name").value(&site.title).required().text()) button { "Rename" } }
         }))
         (page.form(here.join("lifecycle"), html! {
             div.filters {
                 (parts::reason().required().text())
-                @if site["retired_at"].is_string() { button name="change" value="reopen" { "Reopen site" } } @else {
+                @if site.retired_at.is_some() { button name="change" value="reopen" { "Reopen site" } } @else {
                     (Field::new("equipment", "Its equipment").select([("moved", "Goes to other sites"), ("retired", "Is retired")]))
                     button.danger name="change" value="retire" data-confirm="Retire this site and permanently revoke its sensors?" { "Retire site" }
                 }

@@ -1,5 +1,8 @@
 //! A site's shared addresses, and the form that declares their use.
 
+use wardmesh_model::inventory::networks::UseView;
+use wardmesh_model::sets::UseStanding;
+
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -12,7 +15,7 @@ const USES: [(&str, &str); 4] = [
 
 pub(super) async fn show(page: Page, Path(site): Path<String>) -> Reply {
     super::sites::find(&page, &site)?;
-    let uses =
+    let uses: List<UseView> =
         page.list(Link::api("/networks/uses").with("site", &site).with("max_age", "1h")).await?;
     let may_edit = page.may("POST", "/networks/uses");
     let parent = Link::console("/admin/sites").join(&site);
@@ -22,20 +25,20 @@ pub(super) async fn show(page: Page, Path(site): Path<String>) -> Reply {
         .columns(if may_edit { &["Actions"] } else { &[] })
         .empty("No shared addresses", "Declare a NAT, load balancer or VPN pool that the traffic does not show.")
         .paged(&page, &uses)
-        .rows(uses.items(), |entry| html! {
-            @let address = entry["address"].text();
+        .rows(&uses.data, |entry| html! {
+            @let address = &entry.address;
             td {
                 span.mono { (address) }
-                @if entry["device"].is_string() { small { a href=(Link::console("/devices").join(entry["device"].text())) { (entry["device_name"].text()) } } }
+                @if let Some(device) = entry.device { small { a href=(Link::console("/devices").join(device)) { (entry.device_name.text()) } } }
             }
-            td { (ui::label(entry["use"].text())) small { (ui::label(entry["standing"].text())) } }
-            td { @for sign in entry["evidence"].items() { div { (sign.text()) } } }
+            td { (ui::label(entry.kind.as_str())) small { (ui::label(entry.standing.as_str())) } }
+            td { @for sign in &entry.evidence { div { (sign) } } }
             @if may_edit {
                 td {
-                    @if entry["standing"] == "declared" {
+                    @if entry.standing == UseStanding::Declared {
                         (parts::action(&page, here.clone().join("remove").with("address", address), "Withdraw", &format!("Let the traffic decide the use of {address} again?")))
                     } @else {
-                        a.button.small href={ (here.clone().with("address", address).with("use", entry["use"].text())) "#use" } { "Confirm or correct" }
+                        a.button.small href={ (here.clone().with("address", address).with("use", entry.kind)) "#use" } { "Confirm or correct" }
                     }
                 }
             }
@@ -50,7 +53,7 @@ pub(super) async fn show(page: Page, Path(site): Path<String>) -> Reply {
     };
     let heading = Heading::new("Shared addresses")
         .parent(page.site_title(&site), parent)
-        .lead(parts::computed(&page, &uses));
+        .lead(parts::computed(&page, &uses.meta));
     page.render(
         heading,
         html! { (table) @if may_edit { (ui::card("Declare a use", page.form(here, form))) } },

@@ -3,26 +3,38 @@
 mod lists;
 mod questions;
 
+use serde::de::{DeserializeOwned, IgnoredAny};
+use wardmesh_model::detection::settings::BehaviourCoverage;
+use wardmesh_model::inventory::devices::list::DeviceCount;
+use wardmesh_model::inventory::networks::{NetworkSource, NetworkView};
+use wardmesh_model::sets::BehaviourState;
+use wardmesh_model::sets::FeedState;
+use wardmesh_model::sets::Gap;
+use wardmesh_model::system::faults::Fault;
+use wardmesh_model::system::sensors::{SensorState, SensorView};
+use wardmesh_model::system::sites::{SiteHealth, SiteView};
+use wardmesh_model::vulnerabilities::feeds::Feeds;
+
 use crate::pages::parts;
 use crate::prelude::*;
 
 /// The states of a detection at a site.
-const DETECTION: [(&str, &str, Tone); 3] = [
-    ("watched", "Watched", Tone::Good),
-    ("learning", "Still learning", Tone::Medium),
-    ("not_visible", "Not visible", Tone::Neutral),
+const DETECTION: [(BehaviourState, &str, Tone); 3] = [
+    (BehaviourState::Watched, "Watched", Tone::Good),
+    (BehaviourState::Learning, "Still learning", Tone::Medium),
+    (BehaviourState::NotVisible, "Not visible", Tone::Neutral),
 ];
 
 /// Why a device is not fully checked, and the step that closes that gap.
 #[rustfmt::skip]
-const REMEDIES: [(&str, &str, &str); 7] = [
-    ("incomplete_feed", "Update the feeds", "/admin/feeds"),
-    ("not_yet_assessed", "Update the feeds", "/admin/feeds"),
-    ("no_source", "Import advisories, CVE records or an SBOM for these products", "/admin/feeds"),
-    ("no_version", "Import the missing versions from an equipment list", "/devices/import"),
-    ("no_product", "Import the missing models from an equipment list", "/devices/import"),
-    ("not_named", "Ask the vendors, and record their letters", "/vulnerabilities"),
-    ("similar_product", "Confirm the products of these models", "/coverage/questions"),
+const REMEDIES: [(Gap, &str, &str); 7] = [
+    (Gap::IncompleteFeed, "Update the feeds", "/admin/feeds"),
+    (Gap::NotYetAssessed, "Update the feeds", "/admin/feeds"),
+    (Gap::NoSource, "Import advisories, CVE records or an SBOM for these products", "/admin/feeds"),
+    (Gap::NoVersion, "Import the missing versions from an equipment list", "/devices/import"),
+    (Gap::NoProduct, "Import the missing models from an equipment list", "/devices/import"),
+    (Gap::NotNamed, "Ask the vendors, and record their letters", "/vulnerabilities"),
+    (Gap::SimilarProduct, "Confirm the products of these models", "/coverage/questions"),
 ];
 
 /// A part of a bar: its name, count, colour and list.
@@ -58,13 +70,13 @@ async fn show(page: Page) -> Reply {
 }
 
 /// Whether a fault is a warning about a sensor's mirror.
-pub(crate) fn is_of_mirror(fault: &Value) -> bool {
-    matches!(fault["check"].text(), "mirror" | "truncated" | "drops")
+pub(crate) fn is_of_mirror(fault: &Fault) -> bool {
+    matches!(fault.check.as_str(), "mirror" | "truncated" | "drops")
 }
 
 /// The faults that the page's head only counts.
 fn warnings(page: &Page) -> Html {
-    let shown_above = usize::from(page.faults_in_view().any(|fault| fault["failed"].flag()));
+    let shown_above = usize::from(page.faults_in_view().any(|fault| fault.failed));
     let faults = Vec::from_iter(page.faults_in_view().skip(shown_above));
     html! {
         @if !faults.is_empty() {
@@ -91,12 +103,16 @@ fn card(title: &str, unit: &str, parts: &[Part], step: Option<(String, Link)>) -
     )
 }
 
-fn count(list: &Value, is_counted: impl Fn(&Value) -> bool) -> u64 {
-    list.items().iter().filter(|one| is_counted(one)).count() as u64
+fn count<T>(items: &[T], is_counted: impl Fn(&T) -> bool) -> u64 {
+    items.iter().filter(|one| is_counted(one)).count() as u64
 }
 
-async fn read(page: &Page, path: &'static str) -> Result<Value, Failure> {
-    page.all(Link::api(path).with("site", page.site())).await
+async fn read<T: DeserializeOwned>(page: &Page, path: &'static str) -> Result<Vec<T>, Failure> {
+    Ok(page.all(Link::api(path).with("site", page.site())).await?.data)
+}
+
+fn sites_in_view(page: &Page) -> impl Iterator<Item = &SiteView> {
+    page.sites.data.iter().filter(|site| parts::in_view(page, &[&site.id]))
 }
 
 /// Finding the protocols that a site shows takes a scan of a week's traffic, and they rarely change.
@@ -105,74 +121,53 @@ fn detection_source(page: &Page) -> Link {
 }
 
 async fn sensors(page: &Page) -> Result<Html, Failure> {
-    let (sensors, list) = (read(page, "/sensors").await?, page.link("/admin/sensors"));
-    let states = [
-        ("online", "Reporting", Tone::Good),
-        ("blind", "Not capturing", Tone::High),
-        ("silent", "Silent", Tone::Critical),
-        ("enrolled", "Never connected", Tone::High),
-        ("quarantined", "Awaiting approval", Tone::Medium),
-    ];
-    let is_blind = |one: &Value| {
-        one["state"] == "online"
+    let sensors: Vec<SensorView> = read(page, "/sensors").await?;
+    let list = page.link("/admin/sensors");
+    let is_blind = |one: &SensorView| {
+        one.state == SensorState::Online
             && page
                 .sites
-                .items()
+                .data
                 .iter()
-                .any(|site| site["id"] == one["site"] && site["health"] == "blind")
+                .any(|site| site.id == one.site && site.health == SiteHealth::Blind)
     };
-    let parts = states.map(|(state, label, tone)| {
-        (
-            label,
-            count(
-                &sensors,
-                |one| if is_blind(one) { state == "blind" } else { one["state"] == state },
-            ),
-            tone,
-            list.clone().with("state", if state == "blind" { "online" } else { state }),
-        )
+    let link = |state: SensorState| list.clone().with("state", state);
+    let part = |label, state, tone| {
+        (label, count(&sensors, |one| one.state == state && !is_blind(one)), tone, link(state))
+    };
+    let parts = [
+        part("Reporting", SensorState::Online, Tone::Good),
+        ("Not capturing", count(&sensors, is_blind), Tone::High, link(SensorState::Online)),
+        part("Silent", SensorState::Silent, Tone::Critical),
+        part("Never connected", SensorState::Enrolled, Tone::High),
+        part("Awaiting approval", SensorState::Quarantined, Tone::Medium),
+    ];
+    let at_site = sites_in_view(page).find_map(|site| {
+        let title = page.site_title(&site.id);
+        let step = match site.health {
+            SiteHealth::Ok | SiteHealth::Retired => return None,
+            SiteHealth::Unwatched => format!("Enrol a sensor at {title}"),
+            SiteHealth::Blind => format!("Mirror traffic to the sensor at {title}"),
+            SiteHealth::Degraded | SiteHealth::Silent | SiteHealth::Unknown => {
+                format!("Check the sensors at {title}")
+            }
+        };
+        Some((step, list.clone().with("site", &site.id)))
     });
-    let at_site =
-        page.sites.items().iter().filter(|site| parts::in_view(page, &site["id"])).find_map(
-            |site| {
-                let title = page.site_title(site["id"].text());
-                let step = match site["health"].text() {
-                    "ok" | "retired" => return None,
-                    "unwatched" => format!("Enrol a sensor at {title}"),
-                    "blind" => format!("Mirror traffic to the sensor at {title}"),
-                    _ => format!("Check the sensors at {title}"),
-                };
-                Some((step, list.clone().with("site", site["id"].text())))
-            },
-        );
-    let losing = sensors
-        .items()
-        .iter()
-        .find(|one| one["state"] != "revoked" && one["lost_events"].number() > 0)
-        .map(|one| {
-            (
-                format!(
-                    "See why {} lost {}",
-                    one["name"].text(),
-                    ui::plural(one["lost_events"].number(), "event")
-                ),
-                list.clone().join(one["id"].text()),
-            )
-        });
+    let losing =
+        sensors.iter().find(|one| one.state != SensorState::Revoked && one.lost_events > 0);
+    let losing = losing.map(|one| {
+        let step = format!("See why {} lost {}", one.name, ui::plural(one.lost_events, "event"));
+        (step, list.clone().join(one.id))
+    });
     let of_mirror = page.faults_in_view().find(|fault| is_of_mirror(fault)).map(|fault| {
-        let site = fault["site"].text();
+        let site = fault.site.text();
         (format!("Repair the mirror at {}", page.site_title(site)), list.clone().with("site", site))
     });
     let none =
-        page.sites.items().is_empty().then(|| ("Add a site".to_owned(), Link::console("/admin")));
+        page.sites.data.is_empty().then(|| ("Add a site".to_owned(), Link::console("/admin")));
     // The sensor of `serve` knows the cause itself.
-    let is_of_capture =
-        |fault: &&Value| fault["check"] == "capture" && parts::in_view(page, &fault["site"]);
-    let unchosen = page.faults["faults"]
-        .items()
-        .iter()
-        .filter(is_of_capture)
-        .find(|fault| !fault["failed"].flag());
+    let unchosen = page.faults_in_view().find(|fault| fault.check == "capture" && !fault.failed);
     let unchosen = unchosen
         .map(|_| ("Not capturing: choose an interface".to_owned(), Link::console("/setup")));
     Ok(card(
@@ -184,35 +179,30 @@ async fn sensors(page: &Page) -> Result<Html, Failure> {
 }
 
 async fn networks(page: &Page) -> Result<Html, Failure> {
-    let (networks, list) = (read(page, "/networks").await?, page.link("/coverage/networks"));
-    let blind = count(&networks, |one| one["blind_spot"].flag());
+    let networks: Vec<NetworkView> = read(page, "/networks").await?;
+    let list = page.link("/coverage/networks");
+    let blind = count(&networks, |one| one.blind_spot == Some(true));
     let parts = [
         (
             "Traffic is seen",
-            count(&networks, |one| one["blind_spot"] == false),
+            count(&networks, |one| one.blind_spot == Some(false)),
             Tone::Good,
             list.clone().with("blind_spot", false),
         ),
         ("Blind spots", blind, Tone::Critical, list.clone().with("blind_spot", true)),
         (
             "Not known yet",
-            count(&networks, |one| one["blind_spot"].is_null()),
+            count(&networks, |one| one.blind_spot.is_none()),
             Tone::Neutral,
             list.clone(),
         ),
     ];
-    let is_listed = |site: &Value| {
-        networks
-            .items()
-            .iter()
-            .any(|one| one["site"] == site["id"] && one["source"] == "configured")
+    let is_listed = |site: &SiteView| {
+        networks.iter().any(|one| one.site == site.id && one.source == NetworkSource::Configured)
     };
-    let mut sites = page
-        .sites
-        .items()
-        .iter()
-        .filter(|site| site["health"] != "retired" && parts::in_view(page, &site["id"]));
-    let step = match sites.find(|site| !is_listed(site)).map(|site| site["id"].text()) {
+    let unlisted =
+        sites_in_view(page).find(|site| site.health != SiteHealth::Retired && !is_listed(site));
+    let step = match unlisted.map(|site| &site.id) {
         _ if blind > 0 => Some((
             format!("Mirror {} to a sensor", ui::plural(blind, "network")),
             list.with("blind_spot", true),
@@ -243,10 +233,11 @@ async fn devices(
             .iter()
             .fold(link.with("site", page.site()), |link, (name, value)| link.and(name, value))
     };
-    let counts = page.get(filtered(Link::api("/devices/counts").with("seen", "any"))).await?;
+    let counts: List<DeviceCount> =
+        page.get(filtered(Link::api("/devices/counts").with("seen", "any"))).await?;
     Ok((
         label,
-        counts.items().iter().map(|row| row["count"].number()).sum(),
+        counts.data.iter().map(|row| row.count).sum(),
         tone,
         filtered(Link::console("/devices")),
     ))
@@ -285,7 +276,7 @@ async fn versions(page: &Page) -> Result<Html, Failure> {
         )
         .await?,
     ];
-    let risks = page
+    let risks: List<IgnoredAny> = page
         .get(
             Link::api("/risks")
                 .with("site", page.site())
@@ -293,7 +284,8 @@ async fn versions(page: &Page) -> Result<Html, Failure> {
                 .with("limit", 1),
         )
         .await?;
-    let held_back = |reason: &str| risks["meta"]["coverage"]["reasons"][reason].number();
+    let reasons = risks.meta.coverage.map_or_default(|coverage| coverage.reasons);
+    let held_back = |reason: &Gap| reasons.get(reason.as_str()).copied().unwrap_or_default();
     let best = REMEDIES
         .into_iter()
         .rev()
@@ -308,22 +300,18 @@ async fn versions(page: &Page) -> Result<Html, Failure> {
 }
 
 async fn feeds(page: &Page) -> Result<Html, Failure> {
-    let (feeds, list) = (page.get(Link::api("/feeds")).await?, Link::console("/admin/feeds"));
-    let part = |label, states: &[&str], tone| {
-        (
-            label,
-            count(&feeds["feeds"], |one| states.contains(&one["state"].text())),
-            tone,
-            list.clone(),
-        )
+    let Feeds { feeds, warnings } = page.get(Link::api("/feeds")).await?;
+    let list = Link::console("/admin/feeds");
+    let part = |label, states: &[FeedState], tone| {
+        (label, count(&feeds, |one| states.contains(&one.state)), tone, list.clone())
     };
     let parts = [
-        part("Current", &["current"], Tone::Good),
-        part("Partial or stale", &["partial", "stale"], Tone::Medium),
-        part("Missing", &["missing"], Tone::Neutral),
+        part("Current", &[FeedState::Current], Tone::Good),
+        part("Partial or stale", &[FeedState::Partial, FeedState::Stale], Tone::Medium),
+        part("Missing", &[FeedState::Missing], Tone::Neutral),
     ];
-    let step = match feeds["warnings"].items().first() {
-        Some(warning) => Some(format!("Update the feeds: {}", warning.text())),
+    let step = match warnings.first() {
+        Some(warning) => Some(format!("Update the feeds: {warning}")),
         None => {
             (parts[2].1 > 0).then(|| "Import the optional feeds of packages and recalls".to_owned())
         }
@@ -332,9 +320,10 @@ async fn feeds(page: &Page) -> Result<Html, Failure> {
 }
 
 async fn detection(page: &Page) -> Result<Html, Failure> {
-    let (all, list) = (page.all(detection_source(page)).await?, page.link("/coverage/detection"));
+    let all: List<BehaviourCoverage> = page.all(detection_source(page)).await?;
+    let list = page.link("/coverage/detection");
     let parts = DETECTION.map(|(state, label, tone)| {
-        (label, count(&all, |one| one["state"] == state), tone, list.clone().with("state", state))
+        (label, count(&all.data, |one| one.state == state), tone, list.clone().with("state", state))
     });
     let step = match &parts {
         [_, _, (_, 1.., _, to)] => Some(("See which traffic to mirror".to_owned(), to.clone())),
@@ -346,13 +335,14 @@ async fn detection(page: &Page) -> Result<Html, Failure> {
 
 /// The mark beside a list of findings: how many behaviours cannot raise one at some site.
 pub(crate) async fn detection_gap(page: &Page) -> Result<Html, Failure> {
-    let all = page.all(detection_source(page)).await?;
-    let behaviours = |state: &str| {
-        let rows = all.items().iter().filter(|one| one["state"] == state);
-        rows.map(|one| one["behaviour"].text()).collect::<std::collections::BTreeSet<_>>().len()
+    let all: List<BehaviourCoverage> = page.all(detection_source(page)).await?;
+    let behaviours = |state: BehaviourState| {
+        let rows = all.data.iter().filter(|one| one.state == state);
+        rows.map(|one| &one.behaviour).collect::<std::collections::BTreeSet<_>>().len()
     };
-    let kinds = |count| format!("{} of attack", ui::plural(count as u64, "kind"));
-    let text = match (behaviours("not_visible"), behaviours("learning")) {
+    let kinds = |count: usize| format!("{} of attack", ui::plural(count, "kind"));
+    let text = match (behaviours(BehaviourState::NotVisible), behaviours(BehaviourState::Learning))
+    {
         (0, 0) => return Ok(Html::default()),
         (blind, 0) => format!("{} cannot be seen", kinds(blind)),
         (0, learning) => format!("Still learning to see {}", kinds(learning)),

@@ -2,6 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use wardmesh_model::segmentation::policies::PolicyView;
+use wardmesh_model::vulnerabilities::advisories::AdvisoryDetail;
+use wardmesh_model::vulnerabilities::exposures::{
+    ExposureView, SetDisposition, TreatmentScope, TreatmentView,
+};
+
+use crate::api::Answer;
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -25,23 +32,23 @@ pub(super) fn bar() -> Html {
     ui::selection_bar(&Html::default(), &ui::selection_menu("Decide", &form))
 }
 
-pub(super) fn summary(treatment: &Value) -> Html {
+pub(super) fn summary(treatment: &TreatmentView) -> Html {
     html! {
-        @if let Some(state) = treatment["state"].as_str() {
+        @if let Some(state) = treatment.state {
             small {
-                (ui::label(state)) " by " (treatment["by"].text())
-                @if treatment["scope"] == "model" { " for the whole model" }
-                @if treatment["until"].is_string() { " until " (ui::date(&treatment["until"])) }
-                ": " (treatment["reason"].text())
+                (ui::label(state.as_str())) " by " (treatment.by)
+                @if treatment.scope == TreatmentScope::Model { " for the whole model" }
+                @if let Some(until) = treatment.until { " until " (ui::day(until)) }
+                ": " (treatment.reason)
             }
         }
     }
 }
 
-pub(super) fn model_form(page: &Page, advisory: &Value) -> Html {
+pub(super) fn model_form(page: &Page, advisory: &AdvisoryDetail) -> Html {
     let models: BTreeSet<_> =
-        advisory["installed"].items().iter().map(|product| product["name"].text()).collect();
-    let action = Link::console("/vulnerabilities").join(advisory["id"].text()).join("model");
+        advisory.installed.iter().map(|product| product.name.as_str()).collect();
+    let action = Link::console("/vulnerabilities").join(&advisory.row.id).join("model");
     ui::disclosure("Accept the risk or record a fix for a whole model", page.form(action, html! {
         p.muted { "This also covers devices that appear later, unless it is a fix. A decision about a single device takes precedence." }
         div.fields {
@@ -54,9 +61,14 @@ pub(super) fn model_form(page: &Page, advisory: &Value) -> Html {
     }))
 }
 
+/// The chosen state, or `None` to undo a decision.
+fn chosen_state(form: &Form) -> Option<&str> {
+    Some(form.get("state")).filter(|state| *state != "clear")
+}
+
 fn disposition(form: &Form, names: &[&str]) -> Value {
     let mut request = parts::filled(form, names);
-    request["state"] = json!(Some(form.get("state")).filter(|state| *state != "clear"));
+    request["state"] = json!(chosen_state(form));
     request["reason"] = form.get("reason").into();
     if form.optional("whole_software").is_some() {
         request["whole_software"] = true.into();
@@ -64,7 +76,7 @@ fn disposition(form: &Form, names: &[&str]) -> Value {
     request
 }
 
-fn recorded(devices: u64) -> String {
+fn recorded(devices: usize) -> String {
     format!("Decision recorded for {}.", ui::plural(devices, "device"))
 }
 
@@ -73,33 +85,36 @@ pub(super) async fn for_devices(page: Page, form: Form) -> Reply {
     if ids.is_empty() {
         return Err(Failure::invalid("Select at least one device."));
     }
+    let chosen = chosen_state(&form);
     let mut unchanged = Vec::new();
     for (done, id) in ids.iter().enumerate() {
-        match page.send("PATCH", Link::api("/exposures").join(id), &request).await {
-            Ok(exposure) if request["state"].is_null() && exposure["treatment"].is_null() => {}
-            Ok(exposure) if exposure["state"] == request["state"] => {}
+        let answer = page.send("PATCH", Link::api("/exposures").join(id), &request).await;
+        match answer.and_then(Answer::read::<ExposureView>) {
+            Ok(exposure) if chosen.is_none() && exposure.treatment.is_none() => {}
+            Ok(exposure) if chosen == Some(exposure.state.as_str()) => {}
             Ok(exposure) => unchanged.push(exposure),
             Err(mut failure) => {
                 if done > 0 {
-                    failure.detail = format!(
-                        "{} The others are unchanged: {}",
-                        recorded(done as u64),
-                        failure.detail
-                    );
+                    failure.detail =
+                        format!("{} The others are unchanged: {}", recorded(done), failure.detail);
                 }
                 return Err(failure);
             }
         }
     }
-    let mut message = recorded((ids.len() - unchanged.len()) as u64);
+    let mut message = recorded(ids.len() - unchanged.len());
     if let Some(first) = unchanged.first() {
-        let cause = match first["treatment"]["state"] == first["state"] {
-            true => format!("the wider decision of {} prevails", first["treatment"]["by"].text()),
-            false => first["reason"].plain(),
+        let cause = match &first.treatment {
+            Some(TreatmentView { state: Some(state), by, .. })
+                if state.as_str() == first.state.as_str() =>
+            {
+                &format!("the wider decision of {by} prevails")
+            }
+            _ => &first.reason,
         };
-        let count = ui::plural(unchanged.len() as u64, "device");
+        let count = ui::plural(unchanged.len(), "device");
         message +=
-            &format!(" It has no effect on {count}, such as {}: {cause}.", first["name"].text());
+            &format!(" It has no effect on {count}, such as {}: {cause}.", first.equipment.name);
     }
     page.done(page.back(), &message)
 }
@@ -107,9 +122,9 @@ pub(super) async fn for_devices(page: Page, form: Form) -> Reply {
 pub(super) async fn for_model(page: Page, Path(id): Path<String>, form: Form) -> Reply {
     let mut request = disposition(&form, &["until", "model", "firmware", "site"]);
     request["advisory"] = id.into();
-    let scope = page.send("POST", Link::api("/dispositions"), &request).await?;
-    let overruled = scope["overruled"].number();
-    let mut message = recorded(scope["devices"].number().saturating_sub(overruled));
+    let SetDisposition { scope, overruled } =
+        page.send("POST", Link::api("/dispositions"), &request).await?.read()?;
+    let mut message = recorded(scope.devices.saturating_sub(overruled));
     if overruled > 0 {
         message += &format!(" Their own decisions prevail on {}.", ui::plural(overruled, "device"));
     }
@@ -141,8 +156,7 @@ pub(super) async fn patch(page: Page, Path(id): Path<String>, form: Form) -> Rep
     request["advisory"] = id.into();
     request["ports"] = json!(parts::words(form.get("ports")));
     request["all_ports"] = form.optional("all_ports").is_some().into();
-    let policy = page.send("POST", Link::api("/patches"), &request).await?;
-    let review =
-        Link::console("/policies").join(policy["name"].text()).with("site", form.get("site"));
+    let policy: PolicyView = page.send("POST", Link::api("/patches"), &request).await?.read()?;
+    let review = Link::console("/policies").join(policy.name).with("site", form.get("site"));
     page.done(review, "Virtual patch proposed. Review it, then simulate it.")
 }

@@ -4,6 +4,12 @@
 mod tests;
 mod week;
 
+use serde::de::IgnoredAny;
+use wardmesh_model::detection::findings::FindingView;
+use wardmesh_model::system::sites::{SiteHealth, SiteView};
+use wardmesh_model::vulnerabilities::coverage::CoverageView;
+use wardmesh_model::vulnerabilities::risks::RankedAction;
+
 use crate::figures::Figures;
 use crate::pages::detection::findings;
 use crate::pages::parts;
@@ -20,9 +26,7 @@ pub(crate) fn routes() -> Router {
 
 async fn overview(page: Page) -> Reply {
     let checklist = Checklist::read(&page).await?;
-    if page.sites.items().iter().all(|site| site["devices"].number() == 0)
-        && !has_listed_equipment(&page).await?
-    {
+    if page.sites.data.iter().all(|site| site.devices == 0) && !has_listed_equipment(&page).await? {
         return crate::pages::system::setup::render(&page, "Welcome to Wardmesh", &checklist).await;
     }
     let here = |path| Link::api(path).with("site", page.site());
@@ -34,14 +38,14 @@ async fn overview(page: Page) -> Reply {
         page.take(here("/risks/actions").with("sort", "urgency").with("findings", false), ROWS),
     )?;
     let heading = Heading::new("Overview").actions(checklist.reminder());
-    let headlines = headlines(&page, &figures, &actions["meta"]["coverage"]);
+    let headlines = headlines(&page, &figures, actions.meta.coverage.as_deref());
     if !page.query("week").is_empty() {
         let cards = week::cards(&page, &figures, page.query("week")).await?;
         return page.render(heading, html! { (headlines) div.overview.week { (cards) } });
     }
     let is_shown =
-        |site: &&Value| site["health"] != "retired" && parts::in_view(&page, &site["id"]);
-    let sites: Vec<_> = page.sites.items().iter().filter(is_shown).collect();
+        |site: &&SiteView| site.health != SiteHealth::Retired && parts::in_view(&page, &[&site.id]);
+    let sites: Vec<_> = page.sites.data.iter().filter(is_shown).collect();
     let all = |to: Link, label: &str| html! { a href=(to) { (label) } };
     let now = html! { (coverage::detection_gap(&page).await?) (all(figures.link("severe_findings", page.site()), "All severe findings")) };
     let compared = if sites.len() > ROWS {
@@ -52,7 +56,7 @@ async fn overview(page: Page) -> Reply {
     let body = html! {
         (headlines)
         div.overview {
-            (ui::card_with("Happening now", now, happening(&page, &severe, figures.seen("devices") == 0 && figures.listed("devices") > 0)))
+            (ui::card_with("Happening now", now, happening(&page, &severe.data, figures.seen("devices") == 0 && figures.listed("devices") > 0)))
             (ui::card_with("What to do next", all(page.link("/vulnerabilities"), "All actions"), next(&page, &actions)))
             (ui::card_with("Are we getting better?", all(page.link("").with("week", "all"), "Changes this week"), trend(&figures)))
             (ui::card_with("Medical devices by site", all(page.link("/report"), &compared), figures.by_site(&["vulnerable", "unchecked", "segmented"], sites, ROWS, true)))
@@ -73,14 +77,15 @@ fn trend(figures: &Figures) -> Html {
 }
 
 async fn has_listed_equipment(page: &Page) -> Result<bool, Failure> {
-    Ok(!page.take(Link::api("/devices").with("seen", false), 1).await?.items().is_empty())
+    let listed: List<IgnoredAny> = page.take(Link::api("/devices").with("seen", false), 1).await?;
+    Ok(!listed.data.is_empty())
 }
 
-fn headlines(page: &Page, figures: &Figures, coverage: &Value) -> Html {
+fn headlines(page: &Page, figures: &Figures, coverage: Option<&CoverageView>) -> Html {
     let stat = |key: &str, tone: Tone, note: Html| figures.stat(page, key, tone, note);
     let change = |key: &str| figures.change(page, key);
     let unchecked = match figures.value("unchecked") {
-        0 if !coverage["warnings"].items().is_empty() => {
+        0 if coverage.is_some_and(|coverage| !coverage.warnings.is_empty()) => {
             ui::gap(page.link("/coverage"), "A feed is incomplete")
         }
         _ => figures.unchecked_or_change(page, "vulnerable"),
@@ -107,18 +112,18 @@ fn headlines(page: &Page, figures: &Figures, coverage: &Value) -> Html {
     }
 }
 
-fn happening(page: &Page, findings: &Value, has_only_lists: bool) -> Html {
+fn happening(page: &Page, findings: &[FindingView], has_only_lists: bool) -> Html {
     html! {
-        @if findings.items().is_empty() && has_only_lists {
+        @if findings.is_empty() && has_only_lists {
             (ui::empty("No sensor has seen a device", html! { "The figures come from your equipment lists. To detect attacks, " a href="/console/setup" { "connect a sensor" } "." }))
-        } @else if findings.items().is_empty() { (ui::empty("No critical or high finding is waiting", "")) }
+        } @else if findings.is_empty() { (ui::empty("No critical or high finding is waiting", "")) }
         ul.list.brief {
-            @for finding in findings.items() {
+            @for finding in findings {
                 li {
-                    (ui::status(finding["severity"].text()))
+                    (ui::status(finding.severity.as_str()))
                     div {
-                        a href=(page.link("/findings").join(finding["id"].text())) { (findings::title(finding)) }
-                        small { (findings::sites(page, finding)) (findings::reach(finding)) " · " (ui::ago(page, &finding["last_seen"])) }
+                        a href=(page.link("/findings").join(finding.id)) { (finding.display_title) }
+                        small { (findings::sites(page, finding)) (findings::reach(finding)) " · " (ui::ago(page, finding.last_seen)) }
                         (findings::first_step(finding))
                     }
                 }
@@ -127,19 +132,19 @@ fn happening(page: &Page, findings: &Value, has_only_lists: bool) -> Html {
     }
 }
 
-fn next(page: &Page, actions: &Value) -> Html {
+fn next(page: &Page, actions: &List<RankedAction>) -> Html {
     html! {
-        @if actions.items().is_empty() { (ui::empty("Nothing to fix was found", ui::coverage(page, &actions["meta"]["coverage"]))) }
+        @if actions.data.is_empty() { (ui::empty("Nothing to fix was found", ui::coverage(page, actions.meta.coverage.as_deref()))) }
         ul.list.brief.clipped {
-            @for action in actions.items() {
+            @for action in &actions.data {
                 li {
-                    @if action["urgency"].is_string() { (ui::urgency_badge(action)) } @else { span {} }
+                    @if action.urgency.is_some() { (ui::urgency_badge(action.urgency)) } @else { span {} }
                     div {
-                        a href=(parts::remedy_devices(page, action)) { (ui::remedy_title(action)) }
+                        a href=(parts::remedy_devices(page, action)) { (ui::with_dates(&action.display_title)) }
                         small {
                             (parts::remedy_units(action))
-                            @if let Some(item) = action["work"].items().first() { " · due " (ui::date(&item["due"])) }
-                            @else if let Some(days) = action["act_within_days"].as_u64() { " · within " (ui::plural(days, "day")) }
+                            @if let Some(item) = action.work.first() { " · due " (ui::day(item.due)) }
+                            @else if let Some(days) = action.act_within_days { " · within " (ui::plural(days, "day")) }
                         }
                     }
                 }

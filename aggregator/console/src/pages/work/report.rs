@@ -32,7 +32,8 @@ async fn show(page: Page) -> Reply {
 async fn download(page: Page) -> Reply {
     let evidence = gather(&page).await?;
     let scope = if page.site().is_empty() { "all-sites" } else { page.site() };
-    let name = format!("posture-{scope}-{:.10}.html", evidence.as_of().text());
+    let day = evidence.as_of().map_or_default(|time| format!("{time:.10}"));
+    let name = format!("posture-{scope}-{day}.html");
     Ok(attachment(&name, "text/html; charset=utf-8", report::document(&evidence)))
 }
 
@@ -51,7 +52,7 @@ mod tests {
             .on("GET /feeds", json!({ "feeds": [{ "feed": "csaf", "state": "stale", "entries": 1 }] }))
             .on("GET /risks", json!({ "data": [{ "name": MARKUP, "sites": both, "risk": { "score": 80 } }], "meta": { "coverage": coverage } }))
             .on("GET /figures", list(figures))
-            .on("GET /findings", list(json!([{ "rule": "campaign", "title": "From south", "sites": both }])))
+            .on("GET /findings", list(json!([{ "rule": "campaign", "title": "From south", "display_title": "From south", "sites": both }])))
             .on("GET /exposures/matrix", list(json!([{ "advisory": "south-1", "sites": { "south": { "likely": 2 } } }])))
             .on("GET /policies", list(json!([{ "name": "south-pumps", "sites": [{ "site": "south", "deployed_revision": 1 }] }])))
     }

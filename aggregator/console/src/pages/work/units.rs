@@ -1,6 +1,10 @@
 //! The devices of one work item, or of all for a round through a ward.
 
 use std::collections::BTreeMap;
+use wardmesh_model::envelope;
+use wardmesh_model::lists::ListRow;
+use wardmesh_model::sets::Progress;
+use wardmesh_model::work::items::UnitView;
 
 use crate::pages::lists::{DEVICES_OF_WORK, List, Part, Supplement};
 use crate::pages::parts;
@@ -26,41 +30,41 @@ pub(super) fn part(number: u64) -> Part {
 pub(super) async fn supplements(
     page: &Page,
     number: u64,
-    rows: &[Value],
+    rows: &[ListRow],
 ) -> Result<Vec<Supplement>, Failure> {
     if rows.is_empty() {
         return Ok(Vec::new());
     }
-    let devices = rows.iter().filter_map(|row| row["id"].text().split_once('~'));
+    let devices = rows.iter().filter_map(|row| row.id.split_once('~'));
     let source = Link::api("/work-items").join(number).join("units").with("limit", rows.len());
-    let units = page
+    let units: envelope::List<UnitView> = page
         .get_zoned(devices.fold(source, |link, (_, device)| link.and("device", device)))
         .await?;
-    let column = |label, cell: fn(&Page, &Value) -> Html| Supplement {
+    let column = |label, cell: fn(&Page, &UnitView) -> Html| Supplement {
         label,
         cells: units
-            .items()
+            .data
             .iter()
-            .map(|unit| (format!("{number}~{}", unit["device"].text()), cell(page, unit)))
+            .map(|unit| (format!("{number}~{}", unit.device), cell(page, unit)))
             .collect(),
     };
     Ok(vec![column("Network", network), column("Notes", notes)])
 }
 
-fn network(page: &Page, unit: &Value) -> Html {
+fn network(page: &Page, unit: &UnitView) -> Html {
     html! {
-        @if unit["last_seen"].is_string() { "Seen " (ui::ago(page, &unit["last_seen"])) } @else { "Not seen on the network" }
-        small { (page.prose(unit["attachment"].text())) }
+        @if unit.last_seen.is_some() { "Seen " (ui::ago(page, unit.last_seen)) } @else { "Not seen on the network" }
+        small { (page.prose(unit.attachment.text())) }
     }
 }
 
-fn notes(_: &Page, unit: &Value) -> Html {
+fn notes(_: &Page, unit: &UnitView) -> Html {
     html! {
-        @if unit["state"] == "open" {
-            @if unit["idle"].items().is_empty() { span.muted { "No idle time known" } } @else { "Usually idle " (unit["idle"].plain()) }
-            small { (unit["reason"].text()) }
-        } @else { (unit["reason"].text()) }
-        @if let Some(by) = unit["by"].as_str() { small { "By " (by) } }
+        @if unit.state == Progress::Open {
+            @if unit.idle.is_empty() { span.muted { "No idle time known" } } @else { "Usually idle " (unit.idle.join(", ")) }
+            small { (unit.reason.text()) }
+        } @else { (unit.reason.text()) }
+        @if let Some(by) = &unit.by { small { "By " (by) } }
     }
 }
 
@@ -95,8 +99,9 @@ pub(super) async fn note_about(
 ) -> Result<String, Failure> {
     let (named, others) = devices.split_at(devices.len().min(NAMED_MAX));
     let source = Link::api("/work-items").join(item).join("units");
-    let found = page.get(named.iter().fold(source, |link, id| link.and("device", id))).await?;
-    let mut parts = Vec::from_iter(found.items().iter().map(|one| one["name"].plain()));
+    let found: envelope::List<UnitView> =
+        page.get(named.iter().fold(source, |link, id| link.and("device", id))).await?;
+    let mut parts = Vec::from_iter(found.data.into_iter().map(|one| one.name));
     parts.extend((!others.is_empty()).then(|| format!("{} more", others.len())));
     Ok(format!("{}: {note}", parts.join(", ")))
 }
@@ -111,7 +116,7 @@ pub(super) async fn mark(page: Page, form: Form) -> Reply {
     }
     let (member, result) =
         if form.get("mark") == "done" { ("done", "marked done") } else { ("reopen", "reopened") };
-    let progress = |count: usize| format!("{} {result}.", ui::plural(count as u64, "device"));
+    let progress = |count: usize| format!("{} {result}.", ui::plural(count, "device"));
     let mut count = 0;
     for (item, units) in items {
         let mut change = json!({ member: units });

@@ -2,6 +2,9 @@
 
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
+use wardmesh_model::sets::{Listing, SinkType, Topic};
+use wardmesh_model::system::sinks::SinkView;
+use wardmesh_model::work::views::{ViewView, WorkSink};
 
 use crate::pages::parts;
 use crate::prelude::*;
@@ -23,11 +26,11 @@ pub(crate) fn routes() -> Router {
         .route("/console/work-items/views/{name}/remove", post(remove))
 }
 
-fn link(view: &Value) -> Link {
+fn link(view: &ViewView) -> Link {
     let path =
-        crate::pages::lists::Kind::named(view["list"].text()).map_or("/report", |kind| kind.path);
-    let link = Link::named(&format!("/console{path}?{}", view["query"].text()));
-    if view["list"] == "devices" {
+        crate::pages::lists::Kind::named(view.list.as_str()).map_or("/report", |kind| kind.path);
+    let link = Link::named(&format!("/console{path}?{}", view.query));
+    if view.list == Listing::Devices {
         crate::pages::inventory::devices::only_seen_by_default(link)
     } else {
         link
@@ -36,13 +39,12 @@ fn link(view: &Value) -> Link {
 
 /// A mail notification whose server can send to other recipients, if the visitor may copy one.
 async fn mail_server(page: &Page) -> Result<Option<String>, Failure> {
-    let sinks = if page.may("PATCH", "/sinks/{name}") {
-        page.all(Link::api("/sinks")).await?
-    } else {
-        Value::Null
-    };
-    let mails = sinks.items().iter().filter(|sink| sink["type"] == "email");
-    Ok(mails.min_by_key(|sink| sink["error"].is_string()).map(|sink| sink["name"].plain()))
+    if !page.may("PATCH", "/sinks/{name}") {
+        return Ok(None);
+    }
+    let sinks: List<SinkView> = page.all(Link::api("/sinks")).await?;
+    let mails = sinks.data.into_iter().filter(|sink| sink.kind == SinkType::Email);
+    Ok(mails.min_by_key(|sink| sink.error.is_some()).map(|sink| sink.name))
 }
 
 /// The start of the names of a view's own notifications.
@@ -66,18 +68,15 @@ async fn address_to(page: &Page, view: &str, recipients: &str) -> Result<String,
 
 /// The names of the notifications that were made for a view.
 async fn own_sinks(page: &Page, view: &str) -> Result<Vec<String>, Failure> {
-    let (sinks, stem) = (page.optional(Link::api("/views/sinks")).await?, sink_stem(view));
-    Ok(sinks
-        .items()
-        .iter()
-        .map(|sink| sink["name"].plain())
-        .filter(|name| name.starts_with(&stem))
-        .collect())
+    let sinks: Vec<WorkSink> = page.items(Link::api("/views/sinks")).await?;
+    let stem = sink_stem(view);
+    Ok(sinks.into_iter().map(|sink| sink.name).filter(|name| name.starts_with(&stem)).collect())
 }
 
 /// Removes a notification that no view uses.
 async fn remove_unused(page: &Page, sink: &str) -> Result<(), Failure> {
-    if page.all(Link::api("/views")).await?.items().iter().all(|view| view["sink"] != sink) {
+    let views: List<ViewView> = page.all(Link::api("/views")).await?;
+    if views.data.iter().all(|view| view.sink.as_deref() != Some(sink)) {
         page.send("DELETE", Link::api("/sinks").join(sink), &Value::Null).await?;
     }
     Ok(())
@@ -85,14 +84,11 @@ async fn remove_unused(page: &Page, sink: &str) -> Result<(), Failure> {
 
 /// The fields that choose who gets a view, and when; `None` without a way to send it.
 async fn delivery_fields(page: &Page) -> Result<Option<Html>, Failure> {
-    let sinks = page.optional(Link::api("/views/sinks")).await?;
-    let sinks = sinks
-        .items()
-        .iter()
-        .filter(|sink| sink["topics"].items().iter().any(|topic| topic == "views"));
-    let sinks = Vec::from_iter(sinks.map(|sink| {
-        (sink["name"].text(), format!("{} ({})", sink["name"].text(), sink["type"].text()))
-    }));
+    let sinks: Vec<WorkSink> = page.items(Link::api("/views/sinks")).await?;
+    let sinks = sinks.iter().filter(|sink| sink.topics.contains(&Topic::Views));
+    let sinks = Vec::from_iter(
+        sinks.map(|sink| (&sink.name, format!("{} ({})", sink.name, sink.kind.as_str()))),
+    );
     let may_address = mail_server(page).await?.is_some();
     Ok((may_address || !sinks.is_empty()).then(|| html! {
         @if may_address { (Field::new("to", "Recipients").placeholder("team@example.org").text()) }
@@ -108,7 +104,7 @@ pub(crate) async fn menus(
     address: &Link,
     shortcuts: &[(&str, Link)],
 ) -> Result<Html, Failure> {
-    let saved = page.optional(Link::api("/views")).await?;
+    let saved: Vec<ViewView> = page.items(Link::api("/views")).await?;
     let may_save = page.may("PUT", "/views/{name}");
     let is_report = list == "report";
     let delivery = if may_save { delivery_fields(page).await? } else { None };
@@ -124,7 +120,7 @@ pub(crate) async fn menus(
             summary.button.compact { (ui::icon("M7 4h10v16l-5-4-5 4z")) span { @if is_report { "Schedule" } @else { "Views" } } }
             div {
                 @for (label, to) in shortcuts { a href=(to) { (label) } }
-                @for view in saved.items().iter().filter(|view| view["list"] == list) { a href=(link(view)) { (view["name"].text()) } }
+                @for view in saved.iter().filter(|view| view.list.as_str() == list) { a href=(link(view)) { (view.name) } }
                 a href=(page.link("/work-items/views")) { "Manage saved views" }
                 @if may_save { (form(html! {
                     (Field::new("name", "Save this view as").required().text())
@@ -154,7 +150,8 @@ async fn save(page: Page, form: Form) -> Reply {
         (form.optional("shared").is_some().into(), form.optional("notify").is_some().into());
     let (mut earlier, mut made) = (Vec::new(), None);
     if let Some(recipients) = form.optional("to") {
-        if view["sink"].is_string() || form.optional("every").or(form.optional("notify")).is_none()
+        if form.optional("sink").is_some()
+            || form.optional("every").or(form.optional("notify")).is_none()
         {
             return Err(Failure::invalid(
                 "With recipients, choose a schedule and no other destination.",
@@ -165,7 +162,7 @@ async fn save(page: Page, form: Form) -> Reply {
         view["sink"] = sink.as_str().into();
         made = Some(sink).filter(|sink| !earlier.contains(sink));
     }
-    if !page.zone().is_empty() && view["every"].is_string() {
+    if !page.zone().is_empty() && form.optional("every").is_some() {
         view["tz"] = page.zone().into();
     }
     let saved = page.send("PUT", Link::api("/views").join(name), &view).await;
@@ -173,11 +170,8 @@ async fn save(page: Page, form: Form) -> Reply {
     for sink in if saved.is_ok() { earlier } else { Vec::from_iter(made) } {
         remove_unused(&page, &sink).await?;
     }
-    let saved = saved?;
-    let schedule = saved["schedule"]
-        .as_str()
-        .map(|schedule| format!(" It is sent {schedule}."))
-        .unwrap_or_default();
+    let saved: ViewView = saved?.read()?;
+    let schedule = saved.schedule.map_or_default(|schedule| format!(" It is sent {schedule}."));
     page.done(page.back(), &format!("Saved the view {name}.{schedule}"))
 }
 
@@ -187,22 +181,22 @@ async fn remove(page: Page, Path(name): Path<String>, _: Form) -> Reply {
 }
 
 async fn list(page: Page) -> Reply {
-    let views = page.all(Link::api("/views")).await?;
+    let views: List<ViewView> = page.all(Link::api("/views")).await?;
     let table = Table::new("Saved views")
         .columns(&["View", "Owner", "Delivery", "Actions"])
         .empty("No saved views", html! { "Filter the " a href=(page.link("/devices")) { "devices" } " or any other list, and choose Views or Watch." })
-        .rows(views.items(), |view| html! {
-            td.anywhere { a href=(link(view)) { (view["name"].text()) } small { (ui::label(view["list"].text())) } }
-            td { (view["owner"].text()) small { @if view["shared"].flag() { "Shared" } @else { "Private" } } }
+        .rows(&views.data, |view| html! {
+            td.anywhere { a href=(link(view)) { (view.name) } small { (ui::label(view.list.as_str())) } }
+            td { (view.owner) small { @if view.shared { "Shared" } @else { "Private" } } }
             td {
                 (ui::or_dash(html! {
-                    @if let Some(sink) = view["sink"].as_str() { "To " (sink) }
-                    @if let Some(schedule) = view["schedule"].as_str() { small { (schedule) @if view["sent_at"].is_string() { ", last " (ui::ago(&page, &view["sent_at"])) } } }
-                    @if view["notify"].flag() { small { "When a row enters it" } }
-                    @if let Some(error) = view["error"].as_str() { (ui::status("failing")) " " (error) }
+                    @if let Some(sink) = &view.sink { "To " (sink) }
+                    @if let Some(schedule) = &view.schedule { small { (schedule) @if view.sent_at.is_some() { ", last " (ui::ago(&page, view.sent_at)) } } }
+                    @if view.notify { small { "When a row enters it" } }
+                    @if let Some(error) = &view.error { (ui::status("failing")) " " (error) }
                 }))
             }
-            td { @if view["editable"].flag() { (parts::action(&page, Link::console("/work-items/views").join(view["name"].text()).join("remove"), "Remove", "Remove this view and its deliveries?")) } }
+            td { @if view.editable { (parts::action(&page, Link::console("/work-items/views").join(&view.name).join("remove"), "Remove", "Remove this view and its deliveries?")) } }
         });
     page.render(Heading::new("Saved views").lead("Filtered lists and scheduled reports."), table)
 }

@@ -30,6 +30,26 @@ fn list(items: &Value) -> Answer {
     (200, json!({"data": items, "page": {"next": null}}).to_string())
 }
 
+const AT: &str = "2026-03-02T08:05:00.000Z";
+
+fn sink(members: &Value) -> Value {
+    let mut sink = json!({
+        "type": "webhook", "url": "", "format": "json", "topics": [], "min_severity": "low", "sites": [], "to": [],
+        "status": "ok", "backlog": 0, "delivered": 0, "missed": 0,
+    });
+    sink.as_object_mut().unwrap().extend(members.as_object().unwrap().clone());
+    sink
+}
+
+fn sensor(state: &str) -> Value {
+    json!({
+        "id": "6f2c0e9a-0f5b-4d31-9f0e-5b1d2c3a4e5f", "site": "a", "name": state, "state": state, "version": "",
+        "enrolled_at": AT, "interfaces": [], "batches": 0, "events": 0, "duplicates": 0, "merged": 0, "unattributed": 0,
+        "lost_events": 0, "rejected": {}, "dropped": 0, "malformed": 0, "health": {}, "coverage": [], "mirror_faults": [],
+        "clock_offset_ms": 0, "time_suspects": 0,
+    })
+}
+
 #[test]
 fn every_check_that_cannot_run_is_named() {
     for status in [403, 500] {
@@ -54,25 +74,33 @@ fn every_check_that_cannot_run_is_named() {
 
 #[test]
 fn a_token_for_one_site_cannot_check_history() {
-    let lines = report(|line| match line.contains("/whoami") {
-        true => (200, json!({"sites": ["north"]}).to_string()),
+    let user = json!({
+        "name": "", "roles": [], "tenant": "default", "sites": ["north"], "operations": [], "teams": [], "credential": "",
+    });
+    let lines = report(move |line| match line.contains("/whoami") {
+        true => (200, user.to_string()),
         false => list(&json!([])),
     });
     assert!(lines.iter().any(|line| line.starts_with("! history: not checked")), "{lines:?}");
+    assert!(
+        !lines.iter().any(|line| line.starts_with("! history") && line.contains("cannot be read")),
+        "{lines:?}"
+    );
 }
 
 #[test]
 fn a_sink_is_judged_without_its_finding() {
     let lines = report(|line| match line.contains("/sinks") {
         true => list(&json!([
-            {"name": "mail", "delivered_at": "08:00", "error": "code 550"},
-            {"name": "siem", "delivered_at": "08:05"},
-            {"name": "soar", "topics": ["heartbeat"]}])),
+            sink(&json!({"name": "mail", "delivered_at": AT, "error": "code 550"})),
+            sink(&json!({"name": "siem", "delivered_at": AT})),
+            sink(&json!({"name": "soar", "topics": ["heartbeat"]}))
+        ])),
         false => list(&json!([])),
     });
     let expected = [
         "✗ sinks mail: code 550; see 'wardmesh sinks list'",
-        "✓ sinks siem: last succeeded at 08:05",
+        "✓ sinks siem: last succeeded at 2026-03-02T08:05:00.000Z",
         "! sinks soar: no notification has been delivered yet; try it with 'wardmesh sinks test soar'",
     ];
     assert!(lines.ends_with(&expected.map(str::to_owned)), "{lines:?}");
@@ -80,8 +108,7 @@ fn a_sink_is_judged_without_its_finding() {
 
 #[test]
 fn a_sensor_that_delivers_nothing_is_named() {
-    let sensors = ["online", "silent", "enrolled", "quarantined"]
-        .map(|state| json!({"site": "a", "name": state, "state": state}));
+    let sensors = ["online", "silent", "enrolled", "quarantined"].map(sensor);
     let lines =
         report(move |line| list(&json!(sensors[..4 * usize::from(line.contains("/sensors"))])));
     let named = lines.iter().filter_map(|line| line.strip_prefix("! sensor a/")?.split(':').next());

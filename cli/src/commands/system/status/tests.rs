@@ -213,7 +213,9 @@ fn totals_and_blind_spots_come_from_the_server() {
         Some("/api/v1/totals") => {
             (200, json!({"by_class": {"a": 1, "b": 250_000}, "by_severity": {}}).to_string())
         }
-        Some("/api/v1/networks") => list(json!([{"site": "a", "prefix": "10.9.0.0/24"}])),
+        Some("/api/v1/networks") => list(
+            json!([{"site": "a", "prefix": "10.9.0.0/24", "shared": false, "source": "configured"}]),
+        ),
         _ => cluster(line, body),
     });
     let (done, screen) = run(&server, "status");

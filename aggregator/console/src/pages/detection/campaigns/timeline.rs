@@ -1,5 +1,8 @@
 //! A campaign as an SVG timeline with one lane for each site.
 
+use wardmesh_common::id::SiteId;
+use wardmesh_model::detection::findings::FindingView;
+
 use crate::prelude::*;
 
 const LANE_HEIGHT: usize = 46;
@@ -15,24 +18,18 @@ pub(super) struct Lane<'a> {
 }
 
 /// The sites in the order that the campaign reached them.
-pub(super) fn lanes<'a>(campaign: &'a Value, members: &[&Value]) -> Vec<Lane<'a>> {
-    let start = ui::timestamp(&campaign["first_seen"]).unwrap_or_default();
-    let offset = |time: &Value| Some(ui::timestamp(time)?.since(start).as_secs());
-    let end = offset(&campaign["last_seen"]).unwrap_or_default();
-    let lane = |site: &'a Value| {
-        let own =
-            members.iter().filter(|member| member["sites"].items() == std::slice::from_ref(site));
-        let times =
-            |name: &'static str| own.clone().filter_map(move |member| offset(&member[name]));
-        let from = offset(&campaign["detail"][format!("at.{}", site.text())])
-            .or_else(|| times("first_seen").min())?;
-        Some(Lane {
-            from,
-            to: times("last_seen").max().unwrap_or(from).min(end).max(from),
-            site: site.text(),
-        })
+pub(super) fn lanes<'a>(campaign: &'a FindingView, members: &[FindingView]) -> Vec<Lane<'a>> {
+    let offset = |Time(time)| time.since(campaign.first_seen.0).as_secs();
+    let end = offset(campaign.last_seen);
+    let lane = |site: &'a SiteId| {
+        let own = members.iter().filter(|member| member.sites == std::slice::from_ref(site));
+        let onset = campaign.detail.get(&format!("at.{site}")).and_then(|at| at.parse().ok());
+        let first = onset.map(Time).or_else(|| own.clone().map(|member| member.first_seen).min());
+        let from = offset(first?);
+        let last = own.map(|member| member.last_seen).max();
+        Some(Lane { from, to: last.map_or(from, offset).min(end).max(from), site: site.as_str() })
     };
-    let mut lanes: Vec<_> = campaign["sites"].items().iter().filter_map(lane).collect();
+    let mut lanes: Vec<_> = campaign.sites.iter().filter_map(lane).collect();
     lanes.sort_unstable();
     lanes
 }
@@ -44,7 +41,7 @@ fn tick(span: u64) -> u64 {
     round.unwrap_or_else(|| span.div_ceil(6 * 86_400) * 86_400)
 }
 
-pub(super) fn draw(page: &Page, campaign: &Value, members: &[&Value]) -> Html {
+pub(super) fn draw(page: &Page, campaign: &FindingView, members: &[FindingView]) -> Html {
     let lanes = lanes(campaign, members);
     let span = lanes.iter().map(|lane| lane.to).max().unwrap_or_default().max(1);
     let step = tick(span);
@@ -55,7 +52,7 @@ pub(super) fn draw(page: &Page, campaign: &Value, members: &[&Value]) -> Html {
     let y = |index: usize| index * LANE_HEIGHT + LANE_HEIGHT / 2;
     let bottom = lanes.len() * LANE_HEIGHT;
     let names: Vec<_> = lanes.iter().map(|lane| page.site_title(lane.site)).collect();
-    let missing = campaign["sites"].items().len() - lanes.len();
+    let missing = campaign.sites.len() - lanes.len();
     html! {
         svg.lanes.critical height=(bottom + 22) role="img" aria-label={ "Timeline: first " (names.join(", then ")) } {
             @for (index, name) in names.iter().enumerate() {
@@ -74,13 +71,14 @@ pub(super) fn draw(page: &Page, campaign: &Value, members: &[&Value]) -> Html {
                 text.order x=(x(lane.from)) y=(y(index) + 4) { (index + 1) }
             }
         }
-        @if missing > 0 { p.muted { "The timeline leaves out " (ui::plural(missing as u64, "later site")) "." } }
+        @if missing > 0 { p.muted { "The timeline leaves out " (ui::plural(missing, "later site")) "." } }
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::testing::described::completed;
 
     #[test]
     fn lanes_follow_the_onsets_and_end_with_the_campaign() {
@@ -89,7 +87,10 @@ mod tests {
         let member = json!({ "sites": ["c"], "first_seen": at(7), "last_seen": at(30) });
         let expected = [(0, 0, "b"), (240, 240, "a"), (360, 480, "c")]
             .map(|(from, to, site)| Lane { from, to, site });
-        assert_eq!(lanes(&campaign, &[&member]), expected);
+        assert_eq!(
+            lanes(&completed("Finding", campaign), &[completed("Finding", member)]),
+            expected
+        );
     }
 
     #[test]

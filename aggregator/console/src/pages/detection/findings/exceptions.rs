@@ -1,41 +1,45 @@
 //! One list of exceptions, and the forms that add to it.
 
+use wardmesh_model::detection::exceptions::{ExceptionStatus, ExceptionView};
+use wardmesh_model::detection::findings::FindingView;
+use wardmesh_model::sets::HostRole;
+
 use crate::pages::parts;
 use crate::prelude::*;
 
 pub(super) const PATH: &str = "/findings/exceptions";
 
-fn all_or(texts: &Value, otherwise: &str) -> String {
-    let all: Vec<_> = texts.items().iter().map(|one| one.text()).collect();
-    if all.is_empty() { otherwise.to_owned() } else { all.join(", ") }
+fn all_or(texts: &[String], otherwise: &str) -> String {
+    if texts.is_empty() { otherwise.to_owned() } else { texts.join(", ") }
 }
 
 pub(super) async fn list(page: Page) -> Reply {
-    let list = page.list(page.forward(Link::api("/exceptions"), &["site", "ended"])).await?;
+    let list: List<ExceptionView> =
+        page.list(page.forward(Link::api("/exceptions"), &["site", "ended"])).await?;
     let table = Table::new("Exceptions")
         .columns(&["Who", "What", "Where", "When", "Why"])
         .numbers(&["Applied"])
         .columns(&["Status"])
         .empty("No exceptions", "Open a finding to mark it as expected, or add a maintenance window below.")
         .paged(&page, &list)
-        .rows(list.items(), |one| html! {
-            td { (all_or(&one["who"], "Any host")) }
-            td { (ui::rule_name(one["what"].or("any rule"))) small { (ui::label(one["kind"].text())) " · " (all_or(&one["targets"], "any target")) } }
-            td { (parts::scope(&page, &one["site"])) }
+        .rows(&list.data, |one| html! {
+            td { (all_or(&one.who, "Any host")) }
+            td { (ui::rule_name(one.what.or_text("any rule"))) small { (ui::label(one.kind.as_str())) " · " (all_or(&one.targets, "any target")) } }
+            td { (parts::scope(&page, one.site.as_slice())) }
             td {
-                @if one["from"].is_string() { "From " (ui::time(&one["from"])) }
-                small { @if one["until"].is_string() { "Until " (ui::time(&one["until"])) } @else { "No end" } }
+                @if one.from.is_some() { "From " (ui::time(one.from)) }
+                small { @if one.until.is_some() { "Until " (ui::time(one.until)) } @else { "No end" } }
             }
-            td { (one["reason"].text()) small { (one["by"].text()) } }
+            td { (one.reason) small { (one.by) } }
             td.num {
-                (ui::number(one["applied"].number()))
-                @if one["last_applied"].is_string() { small { (ui::ago(&page, &one["last_applied"])) } }
-                @if one["hidden"].number() > 0 { small { "Hides " (ui::plural(one["hidden"].number(), "finding")) } }
+                (ui::number(one.applied))
+                @if one.last_applied.is_some() { small { (ui::ago(&page, one.last_applied)) } }
+                @if one.hidden > 0 { small { "Hides " (ui::plural(one.hidden, "finding")) } }
             }
             td { div.row {
-                (ui::status(one["status"].text()))
-                @if one["status"] != "ended" && page.may("POST", "/exceptions/{id}/end") {
-                    (parts::action(&page, Link::console(PATH).join(one["id"].text()).join("end"), "End now", ""))
+                (ui::status(one.status.as_str()))
+                @if one.status != ExceptionStatus::Ended && page.may("POST", "/exceptions/{id}/end") {
+                    (parts::action(&page, Link::console(PATH).join(&one.id).join("end"), "End now", ""))
                 }
             } }
         });
@@ -91,16 +95,16 @@ pub(super) async fn expect(page: Page, Path(id): Path<String>, form: Form) -> Re
 }
 
 /// The question about an indicator that matches much of the fleet.
-pub(super) fn harmless(page: &Page, finding: &Value) -> Html {
-    if finding["detail"]["widespread"].is_null()
-        || finding["suppression"].is_number()
+pub(super) fn harmless(page: &Page, finding: &FindingView) -> Html {
+    if !finding.detail.contains_key("widespread")
+        || finding.suppression.is_some()
         || !page.may("POST", "/exceptions")
     {
         return html! {};
     }
     ui::card("Is this indicator harmless?", page.form(Link::console(PATH), html! {
-        p.muted { "Feeds sometimes list a public resolver or an update server. If you do not know why so many devices use " (finding["subject"].text()) ", treat it as an outbreak." }
-        (ui::hidden("rule", finding["rule"].text())) (ui::hidden("subject", finding["subject"].text()))
+        p.muted { "Feeds sometimes list a public resolver or an update server. If you do not know why so many devices use " (finding.subject) ", treat it as an outbreak." }
+        (ui::hidden("rule", &finding.rule)) (ui::hidden("subject", &finding.subject))
         (parts::any_site(page))
         (parts::reason().required().text())
         button { "It is harmless" }
@@ -108,22 +112,21 @@ pub(super) fn harmless(page: &Page, finding: &Value) -> Html {
 }
 
 /// The offer to give a finding's source the role that would explain it.
-pub(super) fn offer(page: &Page, finding: &Value) -> Html {
-    let role = finding["offered_role"].text();
-    if role.is_empty() || !page.may("POST", "/detection/hosts") {
+pub(super) fn offer(page: &Page, finding: &FindingView) -> Html {
+    let Some(role) = finding.offered_role.filter(|_| page.may("POST", "/detection/hosts")) else {
         return html! {};
-    }
+    };
     let label = match role {
-        "administration" => "This is our administration host",
-        "monitoring" => "This is our monitoring server",
-        "dhcp-server" => "This is our DHCP server",
-        "router" => "This is our router",
+        HostRole::Administration => "This is our administration host",
+        HostRole::Monitoring => "This is our monitoring server",
+        HostRole::DhcpServer => "This is our DHCP server",
+        HostRole::Router => "This is our router",
         _ => "This is our scanner",
     };
-    let address = finding["source"]["ip"].text();
-    ui::disclosure(label, page.form(Link::console("/findings").join(finding["id"].text()).join("authorise"), html! {
+    let address = finding.source.as_ref().map_or("", |source| source.ip.text());
+    ui::disclosure(label, page.form(Link::console("/findings").join(finding.id).join("authorise"), html! {
         p.muted { "Resolves this finding. From now on, " (address) " raises no alarm at this site for that job." }
-        (ui::hidden("address", address)) (ui::hidden("role", role)) (ui::hidden("site", super::only_site(finding)))
+        (ui::hidden("address", address)) (ui::hidden("role", role.as_str())) (ui::hidden("site", super::only_site(finding)))
         (parts::reason().value(label).required().text())
         button { (label) }
     }))

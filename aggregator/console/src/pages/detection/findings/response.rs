@@ -1,64 +1,72 @@
 //! The response to one finding: guide, triage, notes and blocking.
 
 use wardmesh_common::rule::RuleName;
+use wardmesh_model::detection::findings::FindingView;
+use wardmesh_model::detection::guides::GuideView;
+use wardmesh_model::segmentation::policies::PolicyView;
+use wardmesh_model::sets::PolicyKind;
+use wardmesh_model::sets::{FindingStatus, PolicyPeer};
+use wardmesh_model::system::contacts::{SiteContact, SiteContacts};
 
 use super::{TRANSITIONS, suppressions};
 use crate::pages::parts;
 use crate::pages::work::owners::Owners;
 use crate::prelude::*;
 
-pub(super) fn guide(page: &Page, finding: &Value, guide: &Value) -> Html {
-    if guide.is_null() {
-        return html! {};
-    }
+pub(super) fn guide(page: &Page, finding: &FindingView, guide: &GuideView) -> Html {
     let site = super::only_site(finding);
-    let cards = Link::console("/guides").join(finding["rule"].text()).with("site", site);
+    let cards = Link::console("/guides").join(&finding.rule).with("site", site);
     ui::card_with(
         "What to do",
         html! { a href=(cards) { "Cards for staff" } },
         html! {
             (first_steps(page, guide))
             dl.facts {
-                (ui::fact("Why it matters", guide["why"].text()))
-                (ui::fact("Who to call", parts::bullets(page, &guide["call"])))
-                (ui::fact("Contain", ui::advice(page, guide["containment"].text())))
-                (ui::fact("Undo", ui::advice(page, guide["way_back"].text())))
-                (ui::fact("Verify", ui::advice(page, guide["verify"].text())))
-                (ui::fact("Harmless causes", parts::bullets(page, &guide["false_positives"])))
-                (ui::fact("References", html! { @for one in guide["references"].items() { p { (parts::external(page, one.text())) } } }))
+                (ui::fact("Why it matters", &guide.why))
+                (ui::fact("Who to call", parts::bullets(page, &guide.call)))
+                (ui::fact("Contain", ui::advice(page, &guide.containment)))
+                (ui::fact("Undo", ui::advice(page, &guide.way_back)))
+                (ui::fact("Verify", ui::advice(page, &guide.verify)))
+                (ui::fact("Harmless causes", parts::bullets(page, &guide.false_positives)))
+                (ui::fact("References", html! { @for one in &guide.references { p { (parts::external(page, one)) } } }))
             }
         },
     )
 }
 
 /// A guide's first steps, under the warning against those that could harm a patient.
-pub(super) fn first_steps(page: &Page, guide: &Value) -> Html {
+pub(super) fn first_steps(page: &Page, guide: &GuideView) -> Html {
     html! {
-        (parts::patient_safety(html! { p { (guide["patient_safety"].text()) } (parts::bullets(page, &guide["do_not"])) }))
-        ol.priorities { @for step in guide["first"].items() { li { span { (ui::advice(page, step.text())) } } } }
+        (parts::patient_safety(html! { p { (guide.patient_safety) } (parts::bullets(page, &guide.do_not)) }))
+        ol.priorities { @for step in &guide.first { li { span { (ui::advice(page, step)) } } } }
     }
 }
 
 /// The contacts of a finding's only site.
-pub(super) async fn contacts(page: &Page, finding: &Value) -> Result<Value, Failure> {
+pub(super) async fn contacts(
+    page: &Page,
+    finding: &FindingView,
+) -> Result<Vec<SiteContact>, Failure> {
     let site = super::only_site(finding);
     if site.is_empty() {
-        return Ok(Value::Null);
+        return Ok(Vec::new());
     }
-    Ok(page.optional(Link::api("/sites").join(site).join("contacts")).await?["contacts"].clone())
+    let answer: Option<SiteContacts> =
+        page.optional(Link::api("/sites").join(site).join("contacts")).await?;
+    Ok(answer.map_or_default(|answer| answer.contacts))
 }
 
 /// An incident's triage form is far down its page.
-pub(super) fn shortcuts(page: &Page, finding: &Value) -> Html {
-    let is_offered = finding["rule"] == RuleName::Incident
-        && finding["status"] != "resolved"
-        && !finding["read_only"].flag()
+pub(super) fn shortcuts(page: &Page, finding: &FindingView) -> Html {
+    let is_offered = finding.rule == RuleName::Incident
+        && finding.status != FindingStatus::Resolved
+        && !finding.read_only
         && page.may("PATCH", "/findings/{id}");
-    let me = page.user["name"].text();
+    let me = &page.user.name;
     html! { @if is_offered {
-        @if finding["assignee"] != me {
-            (page.form(Link::console("/findings").join(finding["id"].text()), html! {
-                (ui::hidden("revision", finding["revision"].number())) (ui::hidden("assignee", me))
+        @if finding.assignee.as_ref() != Some(me) {
+            (page.form(Link::console("/findings").join(finding.id), html! {
+                (ui::hidden("revision", finding.revision)) (ui::hidden("assignee", me))
                 button { "Assign to me" }
             }))
         }
@@ -68,22 +76,27 @@ pub(super) fn shortcuts(page: &Page, finding: &Value) -> Html {
 /// The finding's block with its offenders and its state at each site, if one was proposed.
 pub(super) async fn block_card(page: &Page, id: &str) -> Result<Html, Failure> {
     let name = format!("block-{id}");
-    let block = page.optional(Link::api("/policies").join(&name)).await?;
-    if block["kind"] != "block" {
+    let policy: Option<PolicyView> = page.optional(Link::api("/policies").join(&name)).await?;
+    let Some(block) = policy.filter(|policy| policy.kind == PolicyKind::Block) else {
         return Ok(html! {});
-    }
-    let has_ended = ui::timestamp(&block["expires"]) <= ui::timestamp(&page.sites["meta"]["as_of"]);
+    };
+    let has_ended = block.expires.is_none_or(|end| end <= page.sites.meta.as_of);
+    let bindings = block.definition.iter().flat_map(|definition| &definition.bindings);
     let table = Table::new("Block by site").columns(&["Site", "Blocked hosts", "State"]);
-    let table = table.rows(block["definition"]["bindings"].members(), |(site, roles)| html! {
-        @let rollout = block["sites"].items().iter().find(|one| one["site"] == site.as_str());
+    let table = table.rows(bindings, |(site, roles)| html! {
+        @let rollout = block.sites.iter().find(|one| one.site.as_str() == site);
+        @let offenders = roles.get(&PolicyPeer::role("offender")).into_iter().flatten();
         td { (page.site_title(site)) }
-        td.mono { (roles["role:offender"].plain()) }
+        td.mono { (Vec::from_iter(offenders.map(ToString::to_string)).join(", ")) }
         td { @match rollout {
             None => (ui::badge(Tone::Neutral, "Not simulated")),
             Some(one) => {
-                (ui::status(one["status"].text()))
-                @if one["deployed_revision"].is_null() || one["rules_missing"].flag() { small { "Nothing is blocked" } }
-                @else if one["deployed_revision"] != block["revision"] { small { "The earlier revision " (one["deployed_revision"].number()) " is loaded" } }
+                (ui::status(one.status.as_str()))
+                @match one.deployed_revision.filter(|_| !one.rules_missing) {
+                    None => small { "Nothing is blocked" },
+                    Some(loaded) if loaded != block.revision => small { "The earlier revision " (loaded) " is loaded" },
+                    Some(_) => {},
+                }
             }
         } }
     });
@@ -92,15 +105,15 @@ pub(super) async fn block_card(page: &Page, id: &str) -> Result<Html, Failure> {
         "Block",
         link,
         html! {
-            p { @if has_ended { (ui::status("expired")) " Ended " } @else { "Ends " } (ui::time(&block["expires"])) }
+            p { @if has_ended { (ui::status("expired")) " Ended " } @else { "Ends " } (ui::time(block.expires)) }
             (table)
         },
     ))
 }
 
 /// A button that proposes the usual block.
-pub(super) fn quick_block(page: &Page, finding: &Value) -> Html {
-    let action = Link::console("/findings").join(finding["id"].text()).join("block");
+pub(super) fn quick_block(page: &Page, finding: &FindingView) -> Html {
+    let action = Link::console("/findings").join(finding.id).join("block");
     html! { @if page.may("POST", "/findings/{id}/block") {
         (page.form(action, html! { div.row {
             button { "Propose a 24-hour block" }
@@ -109,25 +122,25 @@ pub(super) fn quick_block(page: &Page, finding: &Value) -> Html {
     } }
 }
 
-pub(super) fn triage(page: &Page, finding: &Value, choices: &Owners) -> Html {
+pub(super) fn triage(page: &Page, finding: &FindingView, choices: &Owners) -> Html {
     ui::card(
         "Triage",
         html! {
-            @if finding["acknowledged_at"].is_string() {
+            @if finding.acknowledged_at.is_some() {
                 dl.facts {
-                    (ui::fact("Acknowledged", ui::time(&finding["acknowledged_at"])))
-                    @if finding["resolved_at"].is_string() { (ui::fact("Resolved", ui::time(&finding["resolved_at"]))) }
-                    (ui::fact("Verdict", ui::label(finding["verdict"].text())))
+                    (ui::fact("Acknowledged", ui::time(finding.acknowledged_at)))
+                    @if finding.resolved_at.is_some() { (ui::fact("Resolved", ui::time(finding.resolved_at))) }
+                    (ui::fact("Verdict", finding.verdict.map_or_default(|verdict| ui::label(verdict.as_str()))))
                 }
             }
-            @if finding["read_only"].flag() {
+            @if finding.read_only {
                 p.muted { "You see your part of this finding. Triage needs access to all of its sites." }
             } @else if page.may("PATCH", "/findings/{id}") {
-                (page.form(Link::console("/findings").join(finding["id"].text()), triage_fields(finding, choices)))
+                (page.form(Link::console("/findings").join(finding.id), triage_fields(finding, choices)))
             } @else {
                 p { "Your role can read findings but not triage them." }
             }
-            @if finding["suppression"].is_number() {
+            @if finding.suppression.is_some() {
                 p { "Hidden by a " a href="/console/findings/exceptions" { "suppression" } "." }
             } @else if page.may("POST", "/suppressions") {
                 p.no-print { a href=(suppressions::link(finding)) { "Suppress findings like this" } }
@@ -136,32 +149,31 @@ pub(super) fn triage(page: &Page, finding: &Value, choices: &Owners) -> Html {
     )
 }
 
-pub(super) fn actions(page: &Page, finding: &Value, choices: &Owners) -> Html {
-    let here = Link::console("/findings").join(finding["id"].text());
-    let has_peer = finding["source"].is_object()
-        || finding["peer"].is_object()
-        || finding["rule"] == RuleName::Incident;
+pub(super) fn actions(page: &Page, finding: &FindingView, choices: &Owners) -> Html {
+    let here = Link::console("/findings").join(finding.id);
+    let has_peer =
+        finding.source.is_some() || finding.peer.is_some() || finding.rule == RuleName::Incident;
     let is_blocked = matches!(
-        RuleName::find(finding["rule"].text()),
+        RuleName::find(&finding.rule),
         Some(RuleName::PolicyInterruption | RuleName::PolicyViolated)
     );
     html! {
         div #triage { (triage(page, finding, choices)) }
-        @if !finding["notes"].items().is_empty() {
+        @if !finding.notes.is_empty() {
             (ui::card("Notes", html! {
                 ol.timeline {
-                    @for note in finding["notes"].items().iter().rev() {
-                        li { p.lines { (note["text"].text()) } small { (note["by"].text()) " · " (ui::ago(page, &note["at"])) } }
+                    @for note in finding.notes.iter().rev() {
+                        li { p.lines { (note.text) } small { (note.by) " · " (ui::ago(page, note.at)) } }
                     }
                 }
             }))
         }
         (super::exceptions::offer(page, finding))
-        @if finding["expectable"].flag() && page.may("POST", "/findings/{id}/expect") {
+        @if finding.expectable && page.may("POST", "/findings/{id}/expect") {
             (ui::disclosure("Mark as expected", page.form(here.clone().join("expect"), html! {
                 p.muted {
                     "Did you or a colleague do this? This resolves the finding. "
-                    @if finding["detail"]["shared"].is_string() { "The rule stops reporting any host of this site for these targets" }
+                    @if finding.detail.contains_key("shared") { "The rule stops reporting any host of this site for these targets" }
                     @else { "No rule asks again about this source, or its VPN pool, and these targets" }
                     ", until you end that exception."
                 }
@@ -188,11 +200,11 @@ pub(super) fn actions(page: &Page, finding: &Value, choices: &Owners) -> Html {
     }
 }
 
-fn triage_fields(finding: &Value, choices: &Owners) -> Html {
-    let assignee = finding["assignee_name"].as_str().or(finding["assignee"].as_str());
-    let offered = TRANSITIONS.iter().filter(|(status, _)| finding["status"] != *status);
+fn triage_fields(finding: &FindingView, choices: &Owners) -> Html {
+    let assignee = finding.assignee_name.as_deref().or(finding.assignee.as_deref());
+    let offered = TRANSITIONS.iter().filter(|(status, _)| finding.status != *status);
     html! {
-        (ui::hidden("revision", finding["revision"].number()))
+        (ui::hidden("revision", finding.revision))
         // Left empty, so that sending the form again after a conflict keeps a newer assignment.
         (choices.field(Field::new("assignee", "Assignee").placeholder(assignee.unwrap_or("Person or team")), ""))
         @if let Some(name) = assignee { (Field::new("unassign", &format!("Unassign {name}")).checkbox(false)) }
@@ -202,7 +214,7 @@ fn triage_fields(finding: &Value, choices: &Owners) -> Html {
         button.small { "Save" }
         div.row {
             @for (status, label) in offered {
-                button.primary[*status == "ack" && finding["status"] == "open"] name="status" value=(status) { (label) }
+                button.primary[*status == FindingStatus::Ack && finding.status == FindingStatus::Open] name="status" value=(status.as_str()) { (label) }
             }
         }
         @if super::has_parts(finding) { small { "Resolving it also resolves its open and acknowledged findings." } }
@@ -219,7 +231,7 @@ pub(super) async fn update(page: Page, Path(id): Path<String>, form: Form) -> Re
         change["status"] = form.optional("status").unwrap_or("resolved").into();
         page.send("POST", Link::api("/findings/triage"), &change).await?;
         return page.changed(page.back(), "Verdict recorded.").await;
-    } else if change.members().next().is_none() {
+    } else if change == json!({}) {
         return Err(Failure::invalid("Enter an assignee or a note, or choose a status."));
     }
     let revision = format!("\"{}\"", parts::integer(&form, "revision")?.unwrap_or_default());
@@ -230,24 +242,26 @@ pub(super) async fn update(page: Page, Path(id): Path<String>, form: Form) -> Re
 }
 
 pub(super) async fn allow(page: Page, Path(id): Path<String>, form: Form) -> Reply {
-    let policy = page
+    let policy: PolicyView = page
         .send(
             "POST",
             Link::api("/findings").join(id).join("allow"),
             &parts::filled(&form, &["reason"]),
         )
-        .await?;
+        .await?
+        .read()?;
     page.done(
-        Link::console("/policies").join(policy["name"].text()),
+        Link::console("/policies").join(policy.name),
         "Revision proposed. The loaded rules still block the traffic.",
     )
 }
 
 pub(super) async fn block(page: Page, Path(id): Path<String>, form: Form) -> Reply {
     let request = parts::filled(&form, &["duration", "peer", "reason"]);
-    let policy = page.send("POST", Link::api("/findings").join(id).join("block"), &request).await?;
+    let policy: PolicyView =
+        page.send("POST", Link::api("/findings").join(id).join("block"), &request).await?.read()?;
     page.done(
-        Link::console("/policies").join(policy["name"].text()),
+        Link::console("/policies").join(policy.name),
         "Block proposed. Nothing is blocked yet.",
     )
 }

@@ -1,5 +1,8 @@
 //! Suppressions, which are previewed before they hide anything.
 
+use wardmesh_model::detection::findings::FindingView;
+use wardmesh_model::detection::suppressions::Preview;
+
 use crate::pages::parts;
 use crate::pages::period;
 use crate::prelude::*;
@@ -8,9 +11,9 @@ const PATH: &str = "/findings/suppressions";
 const FIELDS: [&str; 5] = ["rule", "site", "subject", "until", "reason"];
 
 /// The form for a suppression of findings like this one.
-pub(super) fn link(finding: &Value) -> Link {
+pub(super) fn link(finding: &FindingView) -> Link {
     let site = super::only_site(finding);
-    Link::console(PATH).with("finding", finding["id"].text()).with("site", site)
+    Link::console(PATH).with("finding", finding.id).with("site", site)
 }
 
 pub(super) async fn show(page: Page) -> Reply {
@@ -27,12 +30,12 @@ pub(super) fn warning() -> Html {
 }
 
 async fn new(page: &Page) -> Reply {
-    let finding = page.get(Link::api("/findings").join(page.query("finding"))).await?;
-    let every = format!("Every “{}” finding", ui::rule_name(finding["rule"].text()));
+    let finding: FindingView = page.get(Link::api("/findings").join(page.query("finding"))).await?;
+    let every = format!("Every “{}” finding", ui::rule_name(&finding.rule));
     let form = page.form(Link::console(PATH), html! {
-        (ui::hidden("rule", finding["rule"].text()))
+        (ui::hidden("rule", &finding.rule))
         div.fields {
-            (Field::new("subject", "Hide").value(finding["subject"].text()).select([(finding["subject"].text(), "Only this finding"), ("", &every)]))
+            (Field::new("subject", "Hide").value(&finding.subject).select([(finding.subject.as_str(), "Only this finding"), ("", &every)]))
             (parts::any_site(page))
             (Field::new("until", &period::zoned_label(page, "Last day")).required().input("date"))
             (parts::reason().required().text())
@@ -41,25 +44,28 @@ async fn new(page: &Page) -> Reply {
     });
     let heading = Heading::new("Suppress findings")
         .parent("Findings", page.link("/findings"))
-        .lead(super::title(&finding));
+        .lead(&finding.display_title);
     page.render(heading, html! { (warning()) div.card { (form) } })
 }
 
 pub(super) async fn create(page: Page, form: Form) -> Reply {
     let mut request = parts::filled(&form, &FIELDS);
-    request["until"] = period::instant(&page, &format!("{}T23:59:59", form.get("until"))).into();
+    let until = period::instant(&page, &format!("{}T23:59:59", form.get("until")));
+    request["until"] = json!(until);
     if form.optional("confirmed").is_some() {
         page.send("POST", Link::api("/suppressions"), &request).await?;
         return page.done(Link::console(super::exceptions::PATH), "Suppression added.");
     }
-    let preview =
-        page.send("POST", Link::api("/suppressions").with("preview", true), &request).await?;
-    let hidden = preview["hidden"].number();
-    let unlisted = hidden.saturating_sub(preview["titles"].items().len() as u64);
+    let preview: Preview = page
+        .send("POST", Link::api("/suppressions").with("preview", true), &request)
+        .await?
+        .read()?;
+    let hidden = preview.hidden;
+    let unlisted = hidden.saturating_sub(preview.titles.len());
     let confirm = page.form(Link::console(PATH), html! {
-        (parts::bullets(&page, &preview["titles"]))
+        (parts::bullets(&page, &preview.titles))
         @if unlisted > 0 { p { "And " (ui::number(unlisted)) " more." } }
-        p { "New findings that match stay hidden until " (ui::time(&request["until"])) "." }
+        p { "New findings that match stay hidden until " (ui::written_time(&until)) "." }
         @for name in FIELDS { (ui::hidden(name, form.get(name))) }
         div.row { button.primary name="confirmed" value="true" { "Suppress" } button type="button" data-back { "Back" } }
     });

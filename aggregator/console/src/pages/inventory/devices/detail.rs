@@ -1,5 +1,8 @@
 //! One device. Each section reads only its own data.
 
+use wardmesh_model::inventory::device_row::EquipmentState;
+use wardmesh_model::inventory::devices::DeviceDetail;
+
 use super::{labels, product, utilisation};
 use crate::prelude::*;
 
@@ -40,53 +43,56 @@ const SECTIONS: [Section; 9] = [
 ];
 
 pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
-    let device = page.get(Link::api("/devices").join(id)).await?;
-    let id = device["id"].text();
+    let detail: DeviceDetail = page.get(Link::api("/devices").join(id)).await?;
+    let device = &detail.device;
+    let id = device.id.as_str();
     let tab = page.query("tab");
-    let is_seen = device["seen"] != false;
+    let is_seen = device.seen;
     let may_label = page.may("PATCH", "/devices/{id}");
-    let usage = if is_seen { utilisation::of_device(&page, id).await } else { Value::Null };
+    let usage = if is_seen { utilisation::of_device(&page, id).await } else { None };
     let needs_traffic = SECTIONS.iter().any(|one| one.name == tab && one.needs_traffic);
     let content = match tab {
         _ if needs_traffic && !is_seen => {
             Err(Failure::not_found("No sensor has seen this device, so it has no such tab."))
         }
-        "" if is_seen => summary::tab(&page, &device, &usage).await,
-        "" => summary::listed(&page, &device).await,
-        "identity" => identity::tab(&page, &device).await,
+        "" if is_seen => summary::tab(&page, &detail, usage.as_ref()).await,
+        "" => summary::listed(&page, &detail).await,
+        "identity" => identity::tab(&page, &detail).await,
         "evidence" => evidence::tab(&page, id).await,
         "timeline" => evidence::timeline(&page, id).await,
-        "peers" => peers::tab(&page, &device).await,
+        "peers" => peers::tab(&page, device).await,
         "use" => utilisation::tab(&page, id).await,
         "software" => software::tab(&page, id).await,
-        "exposures" => protection::exposures(&page, &device).await,
+        "exposures" => protection::exposures(&page, &detail).await,
         "policy" => protection::policies(&page, id).await,
-        "labels" if may_label => labels::editor(&page, &device).await,
+        "labels" if may_label => labels::editor(&page, &detail).await,
         _ => Err(Failure::not_found("This device has no such tab.")),
     }?;
     let link = |tab: &str| page.link("/devices").join(id).with("tab", tab);
-    let role = [ui::label(device["class"].text()), device["location"].plain()];
-    let name = ui::device_name(&device).to_owned();
+    let role = [ui::label(device.class.text()), device.location.text().to_owned()];
+    let name = device.display_name.clone();
     let (title, first) = match role {
         [class, _] if class.is_empty() => (name, "Unidentified".to_owned()),
         [class, room] if room.is_empty() => (class, name),
         role => (role.join(" · "), name),
     };
-    let room = if device["class"].is_null() { device["location"].plain() } else { String::new() };
-    let sites = page.site_titles(&device["sites"]);
-    let address = device["ips"][0].as_str().filter(|ip| *ip != ui::device_name(&device));
+    let room = if device.class.is_none() { device.location.text() } else { "" };
+    let sites = page.site_titles(&device.sites);
+    let address = device.ips.first().filter(|ip| **ip != device.display_name);
+    let product = product(device.vendor.text(), device.model.text());
     let mut description =
-        vec![first, product(&device), sites, room, address.unwrap_or_default().to_owned()];
+        vec![first.as_str(), &product, &sites, room, address.map_or("", String::as_str)];
     description.retain(|part| !part.is_empty());
-    let state = device["in_effect"]["state"].or("in-service");
+    let state = detail.in_effect.state;
     let heading = Heading::new(title)
         .parent("Devices", page.link("/devices"))
         .lead(html! {
             div.row {
                 span { (description.join(" · ")) }
-                @if device["in_effect"]["life_support"].flag() { (ui::badge(Tone::Critical, "Life support")) }
-                @if state != "in-service" { (ui::badge(Tone::Medium, ui::label(state))) }
-                @if is_seen { (utilisation::state(&usage)) } @else { (ui::badge(Tone::Neutral, "Not seen on the network")) }
+                @if detail.in_effect.life_support == Some(true) { (ui::badge(Tone::Critical, "Life support")) }
+                @if state != EquipmentState::InService { (ui::badge(Tone::Medium, ui::label(state.as_str()))) }
+                @if let Some(usage) = &usage { (utilisation::state(usage)) }
+                @if !is_seen { (ui::badge(Tone::Neutral, "Not seen on the network")) }
             }
         })
         .actions(html! { @if is_seen { a.button href=(page.link("/devices/impact").with("of", id)) { "Outage impact" } }
@@ -122,10 +128,10 @@ fn watch_menu(id: &str) -> Html {
     } } }
 }
 
-/// A service such as `DICOM (TCP 104)`, from a flow or a device's service.
-fn service_name(service: &Value) -> String {
-    let port = format!("{} {}", service["transport"].text(), service["port"].plain());
-    match service["protocol"].as_str() {
+/// A service such as `DICOM (TCP 104)`.
+fn service_name(transport: &str, port: Option<u16>, protocol: Option<&str>) -> String {
+    let port = format!("{transport} {}", port.map_or_default(|port| port.to_string()));
+    match protocol {
         Some(protocol) => format!("{protocol} ({})", port.trim()).to_uppercase(),
         None => port.trim().to_uppercase(),
     }

@@ -1,42 +1,66 @@
 //! Custom fields, and the rules that label groups of devices.
 
+use wardmesh_model::inventory::devices::fields::FieldView;
+use wardmesh_model::inventory::devices::label_rules::RuleView;
+use wardmesh_model::members::Named;
+
 use crate::pages::parts;
 use crate::prelude::*;
+use crate::text::plain;
 
 const CONDITIONS: [&str; 4] = ["site", "subnet", "vlan", "class"];
 const LABELS: [&str; 3] = ["owner", "location", "care_area"];
 
-fn members(rule: &Value, names: &[&str]) -> Html {
-    html! { @for name in names.iter().filter(|name| !rule[**name].is_null()) { div { (ui::label(name)) ": " (rule[*name].plain()) } } }
+/// A line for each member that is set.
+fn members(members: &[(&str, Option<&str>)]) -> Html {
+    html! { @for (name, value) in members { @if let Some(value) = value { div { (ui::label(name)) ": " (value) } } } }
+}
+
+fn conditions(rule: &RuleView) -> Html {
+    let vlan = rule.vlan.map(|vlan| vlan.to_string());
+    members(&[
+        ("site", rule.site.as_deref()),
+        ("subnet", rule.subnet.as_deref()),
+        ("vlan", vlan.as_deref()),
+        ("class", rule.class.as_deref()),
+    ])
+}
+
+fn labels(rule: &RuleView) -> Html {
+    members(&[
+        ("owner", rule.owner.as_deref()),
+        ("location", rule.location.as_deref()),
+        ("care_area", rule.care_area.as_deref()),
+    ])
 }
 
 pub(super) async fn show(page: Page) -> Reply {
-    let (fields, rules) =
-        (page.get(Link::api("/fields")).await?, page.optional(Link::api("/label-rules")).await?);
+    let fields: List<Named<FieldView>> = page.get(Link::api("/fields")).await?;
+    let rules: Vec<Named<RuleView>> = page.items(Link::api("/label-rules")).await?;
     let may_change = page.may("PUT", "/fields/{name}");
-    let remove = |list: &'static str, row: &Value, question: &str| {
+    let remove = |list: &'static str, name: &str, question: &str| {
         html! {
-            @if may_change { (parts::action(&page, Link::console(list).join(row["name"].text()).join("remove"), "Remove", question)) }
+            @if may_change { (parts::action(&page, Link::console(list).join(name).join("remove"), "Remove", question)) }
         }
     };
     let fields = Table::new("Custom fields").columns(&["Field", "Type", "Action"])
         .empty("No custom fields", "A field holds your own data, such as a cost centre. An import fills it from the column of the same name.")
-        .rows(fields.items(), |field| html! {
-            td { (ui::label(field["name"].text())) }
-            td { (ui::label(field["type"].text())) small { (field["choices"].plain()) } }
-            td { (remove("/devices/fields", field, "Remove this field and its values on all devices?")) }
+        .rows(&fields.data, |Named { name, setting: field }| html! {
+            td { (ui::label(name)) }
+            td { (ui::label(&field.r#type)) small { (field.choices.join(", ")) } }
+            td { (remove("/devices/fields", name, "Remove this field and its values on all devices?")) }
         });
     let rules = Table::new("Label rules").columns(&["Rule", "Devices with", "Get", "Action"])
         .empty("No label rules", "A rule labels every device of a subnet, VLAN, class or site, also future ones.")
-        .rows(rules.items(), |rule| html! {
-            td { (rule["name"].text()) }
-            td { (members(rule, &CONDITIONS)) }
+        .rows(&rules, |Named { name, setting: rule }| html! {
+            td { (name) }
+            td { (conditions(rule)) }
             td {
-                (members(rule, &LABELS))
-                @for tag in rule["tags"].items() { div { "Tag: " (tag.text()) } }
-                @for (name, value) in rule["fields"].members() { div { (ui::label(name)) ": " (value.text()) } }
+                (labels(rule))
+                @for tag in &rule.tags { div { "Tag: " (tag) } }
+                @for (field, value) in &rule.fields { div { (ui::label(field)) ": " (plain(value)) } }
             }
-            td { (remove("/devices/label-rules", rule, "Remove this rule? Its devices lose what it gave them.")) }
+            td { (remove("/devices/label-rules", name, "Remove this rule? Its devices lose what it gave them.")) }
         });
     let new_field = page.form(Link::console("/devices/fields"), html! {
         div.fields {

@@ -6,7 +6,10 @@ use axum::body::Bytes;
 use data_encoding::BASE64;
 
 use wardmesh_common::wording::{COLUMN_ADVICE, REMOVALS_ADVICE, SHEET_ADVICE, SKIP_ADVICE};
+use wardmesh_model::inventory::equipment_import::ImportView;
+use wardmesh_model::tables::TableLayout;
 
+use crate::api::Answer;
 use crate::prelude::*;
 
 mod meanings;
@@ -107,6 +110,7 @@ pub(super) async fn submit(page: Page, Upload { form, file_name, bytes }: Upload
     let outcome = match page
         .send_bytes("POST", attempt, &[("content-type", "text/csv")], file.clone())
         .await
+        .and_then(Answer::read::<ImportView>)
     {
         Ok(result) if is_confirmed => {
             return page.done(page.link("/devices/cmms"), &summary(&result));
@@ -115,8 +119,7 @@ pub(super) async fn submit(page: Page, Upload { form, file_name, bytes }: Upload
         outcome => outcome.map_err(without_flags),
     };
     let result = outcome.as_ref().ok();
-    let accepted =
-        result.map_or(0, |result| result["matched"].number() + result["unmatched"].number());
+    let accepted = result.map_or(0, |result| result.matched + result.unmatched);
     let meanings = meanings::cards(&page, &form, result).await?;
     let body = page.upload_form(page.link("/devices/import"), html! {
         @match &outcome {
@@ -131,7 +134,7 @@ pub(super) async fn submit(page: Page, Upload { form, file_name, bytes }: Upload
         (meanings)
         (ui::hidden("file_name", name))
         (ui::hidden("content", BASE64.encode(&file)))
-        @if result.is_some_and(|result| result["needs_allow_removals"] == true) {
+        @if result.is_some_and(|result| result.needs_allow_removals) {
             (Field::new("allow_removals", "Remove from the list what this file lacks").required().checkbox(false))
         }
         div.row {
@@ -158,9 +161,15 @@ fn without_flags(mut failure: Failure) -> Failure {
     failure
 }
 
-fn summary(result: &Value) -> String {
-    let counts = ["added", "updated", "unchanged", "removed", "refused"]
-        .map(|name| format!("{} {name}", ui::number(result[name].number())));
+fn summary(result: &ImportView) -> String {
+    let counts = [
+        (result.added, "added"),
+        (result.updated, "updated"),
+        (result.unchanged, "unchanged"),
+        (result.removed, "removed"),
+        (result.refused, "refused"),
+    ]
+    .map(|(count, name)| format!("{} {name}", ui::number(count)));
     format!("Imported: {}.", counts.join(", "))
 }
 
@@ -171,15 +180,15 @@ fn quoted_headings(failure: &Failure) -> Vec<&str> {
 }
 
 /// Whether the refusal of a file asks for a field's column.
-fn is_missing(outcome: &Result<Value, Failure>, field: &str) -> bool {
+fn is_missing(outcome: &Result<ImportView, Failure>, field: &str) -> bool {
     outcome
         .as_ref()
         .is_err_and(|failure| failure.detail.contains(&format!(" for {field} is missing")))
 }
 
 /// A control for each field. If the file could not be read, its headings are only suggestions.
-fn mapping(page: &Page, form: &Form, outcome: &Result<Value, Failure>) -> Html {
-    let result = outcome.as_ref().ok();
+fn mapping(page: &Page, form: &Form, outcome: &Result<ImportView, Failure>) -> Html {
+    let layout = outcome.as_ref().ok().map(|result| &result.layout);
     html! {
         @if let Err(failure) = outcome {
             p { "If no identifying column was recognised, enter the heading of the asset tag, serial number or MAC address." }
@@ -190,36 +199,36 @@ fn mapping(page: &Page, form: &Form, outcome: &Result<Value, Failure>) -> Html {
                 @let key = format!("column_{name}");
                 @let label = ui::label(match name { "lifecycle" => "status", "nomenclature" => "description", name => name });
                 @let field = Field::new(&key, &label).value(form.get(&key));
-                @if let Some(result) = result { (column_choice(field, name, form.get(&key), result)) }
+                @if let Some(layout) = layout { (column_choice(field, name, form.get(&key), layout)) }
                 @else if FIELDS[..3].contains(&name) || !form.get(&key).is_empty() || is_missing(outcome, name) { (field.suggesting("headings")) }
             }
             (Field::new("sheet", "Worksheet").value(form.get("sheet")).placeholder("Automatic").text())
             (destination(page, form.get("site"), form.get("list")))
         }
-        @if result.is_some_and(|result| result["columns"].items().iter().all(|one| one["field"] != "lifecycle")) {
+        @if layout.is_some_and(|layout| layout.columns.iter().all(|one| one.field != "lifecycle")) {
             p { "No column gives a status, so every row counts as in service." }
         }
-        @if let Some(ignored) = result.map(|result| result["ignored_columns"].plain()).filter(|names| !names.is_empty()) {
+        @if let Some(ignored) = layout.map(|layout| layout.ignored_columns.join(", ")).filter(|names| !names.is_empty()) {
             p { strong { "Columns not imported: " } (ignored) }
         }
     }
 }
 
-fn column_choice(field: Field<'_>, name: &str, chosen: &str, result: &Value) -> Html {
-    let used = result["columns"].items().iter();
+fn column_choice(field: Field<'_>, name: &str, chosen: &str, layout: &TableLayout) -> Html {
+    let used = layout.columns.iter();
     let found: Vec<_> = used
         .clone()
-        .filter(|column| column["field"] == name)
-        .map(|column| column["heading"].text())
+        .filter(|column| column.field == name)
+        .map(|column| column.heading.as_str())
         .collect();
     let automatic = match found.as_slice() {
         _ if !chosen.is_empty() => "Automatic".to_owned(),
         [] => "–".to_owned(),
         found => format!("{} (detected)", found.join(", ")),
     };
-    let headings = used.map(|column| &column["heading"]).chain(result["ignored_columns"].items());
+    let headings = used.map(|column| &column.heading).chain(&layout.ignored_columns);
     let mut options: Vec<_> =
-        headings.map(Json::text).chain([SKIP, chosen]).filter(|one| !one.is_empty()).collect();
+        headings.map(String::as_str).chain([SKIP, chosen]).filter(|one| !one.is_empty()).collect();
     options.sort_unstable();
     options.dedup();
     field.placeholder(&automatic).select(options.iter().map(|heading| (heading, heading)))

@@ -1,25 +1,36 @@
 //! Manual labels, for one device or a selection.
 
+use wardmesh_model::envelope;
+use wardmesh_model::inventory::devices::list::DeviceCount;
+use wardmesh_model::inventory::devices::lookup::DeviceClasses;
+use wardmesh_model::inventory::devices::{DeviceDetail, DeviceView};
+use wardmesh_model::sets::Category;
+
+use super::yes_or_no;
 use crate::pages::lists::List;
 use crate::pages::parts;
 use crate::prelude::*;
 
-/// Each label's member in the API and its keywords. Without keywords it is free text.
-const LABELS: [(&str, &[&str]); 14] = [
-    ("owner", &[]),
-    ("location", &[]),
-    ("care_area", &[]),
-    ("criticality", &["low", "medium", "high", "critical"]),
-    ("life_support", &["yes", "no"]),
-    ("name", &[]),
-    ("asset_tag", &[]),
-    ("class", &[]),
-    ("category", &["medical", "it", "network", "building", "personal"]),
-    ("vendor", &[]),
-    ("model", &[]),
-    ("serial", &[]),
-    ("firmware", &[]),
-    ("os", &[]),
+/// A label's member in the API, its keywords and its present value. Without keywords it is free text.
+type Label = (&'static str, &'static [&'static str], fn(&DeviceView) -> &str);
+
+const LABELS: [Label; 14] = [
+    ("owner", &[], |device| device.owner.text()),
+    ("location", &[], |device| device.location.text()),
+    ("care_area", &[], |device| device.care_area.text()),
+    ("criticality", &["low", "medium", "high", "critical"], |device| device.criticality.text()),
+    ("life_support", &["yes", "no"], |device| yes_or_no(device.life_support)),
+    ("name", &[], |device| device.name.text()),
+    ("asset_tag", &[], |device| device.asset_tag.text()),
+    ("class", &[], |device| device.class.text()),
+    ("category", &["medical", "it", "network", "building", "personal"], |device| {
+        device.category.map_or("", Category::as_str)
+    }),
+    ("vendor", &[], |device| device.vendor.text()),
+    ("model", &[], |device| device.model.text()),
+    ("serial", &[], |device| device.serial.text()),
+    ("firmware", &[], |device| device.firmware.text()),
+    ("os", &[], |device| device.os.text()),
 ];
 
 /// The first labels describe a device's use, which many devices share.
@@ -37,12 +48,13 @@ fn control(name: &str, keywords: &[&str], value: &str, placeholder: &str) -> Htm
 pub(super) async fn bulk_bar(page: &Page, list: &List<'_>) -> Result<Html, Failure> {
     let classes = parts::classes(page).await?;
     let total = list.total();
+    let shown = list.answer.as_ref().map_or(0, |answer| answer.data.len());
     let select_all = html! {
-        @if total > list.answer.items().len() as u64 && list.typed.is_none() { (Field::new("all", &format!("Select all {}", ui::number(total))).value(&total.to_string()).checkbox(false)) }
+        @if total > shown && list.typed.is_none() { (Field::new("all", &format!("Select all {}", ui::number(total))).value(&total.to_string()).checkbox(false)) }
     };
     let labels = html! {
         div.fields {
-            @for (name, keywords) in &LABELS[..SHARED] { (control(name, keywords, "", "Keep")) }
+            @for (name, keywords, _) in &LABELS[..SHARED] { (control(name, keywords, "", "Keep")) }
             (Field::new("lifecycle", "Approve or retire").placeholder("Keep").keywords(&["approved", "retired"]))
             (Field::new("class", "Class").placeholder("Keep").select(classes))
             @for name in ["vendor", "model", "firmware"] { (control(name, &[], "", "Keep")) }
@@ -65,23 +77,18 @@ pub(super) async fn bulk_bar(page: &Page, list: &List<'_>) -> Result<Html, Failu
     })
 }
 
-pub(super) async fn editor(page: &Page, device: &Value) -> Result<Html, Failure> {
-    let known = page.get(Link::api("/devices/classes")).await?;
-    let mut classes: Vec<_> = known["classes"]
-        .items()
-        .iter()
-        .chain([&device["class"]])
-        .filter_map(Value::as_str)
-        .collect();
-    classes.sort_unstable();
-    classes.dedup();
-    let fields = |labels: &[(&str, &[&str])]| {
+pub(super) async fn editor(page: &Page, detail: &DeviceDetail) -> Result<Html, Failure> {
+    let device = &detail.device;
+    let DeviceClasses { mut classes } = page.get(Link::api("/devices/classes")).await?;
+    classes.extend(device.class.clone());
+    let classes: Vec<_> = classes.iter().map(String::as_str).collect();
+    let fields = |labels: &[Label]| {
         html! {
             div.fields {
-                @for &(name, keywords) in labels.iter().filter(|(name, _)| device["seen"] != false || !FROM_LIST.contains(name)) {
+                @for &(name, keywords, value_of) in labels.iter().filter(|(name, ..)| device.seen || !FROM_LIST.contains(name)) {
                     @let keywords = if name == "class" { &classes } else { keywords };
-                    @let value = if device["inherited"][name].is_null() { device[name].plain() } else { String::new() };
-                    @let value = if keywords.is_empty() || keywords.contains(&value.as_str()) { value.as_str() } else { "" };
+                    @let value = if detail.surroundings.inherited.contains_key(name) { "" } else { value_of(device) };
+                    @let value = if keywords.is_empty() || keywords.contains(&value) { value } else { "" };
                     (control(name, keywords, value, "Not set"))
                     (ui::hidden(&format!("was_{name}"), value))
                 }
@@ -90,32 +97,32 @@ pub(super) async fn editor(page: &Page, device: &Value) -> Result<Html, Failure>
     };
     let body = html! {
         p.muted { "A label overrides what sensors observe. Clear a field to remove its label." }
-        (ui::hidden("revision", device["revision"].number()))
+        (ui::hidden("revision", device.revision))
         fieldset { legend { "Identity" } (fields(&LABELS[SHARED..])) }
         fieldset { legend { "Clinical use" } (fields(&LABELS[..SHARED])) }
         (Field::new("reason", "Reason").hint("Kept in the audit log. Do not name patients.").text())
         button.primary { "Save labels" }
     };
-    Ok(ui::card("Labels", page.form(page.link("/devices").join(device["id"].text()), body)))
+    Ok(ui::card("Labels", page.form(page.link("/devices").join(&device.id), body)))
 }
 
 /// A merge patch of the fields that the visitor edited. Sending the others would pin observed values as labels.
 fn changes(form: &Form) -> Result<Value, Failure> {
     let edited = LABELS
         .iter()
-        .map(|(name, _)| *name)
+        .map(|(name, ..)| *name)
         .chain(["lifecycle"])
         .filter(|name| form.get(name) != form.get(&format!("was_{name}")));
     let value = |name| match name {
         "life_support" => json!(form.optional(name).map(|answer| answer == "yes")),
         _ => json!(form.optional(name)),
     };
-    let mut patch: Value = edited.map(|name| (name, value(name))).collect();
-    if patch.members().next().is_none() {
+    let mut patch: Vec<_> = edited.map(|name| (name, value(name))).collect();
+    if patch.is_empty() {
         return Err(Failure::invalid("Change at least one label."));
     }
-    patch["reason"] = form.get("reason").into();
-    Ok(patch)
+    patch.push(("reason", form.get("reason").into()));
+    Ok(patch.into_iter().collect())
 }
 
 pub(super) async fn save(page: Page, Path(id): Path<String>, form: Form) -> Reply {
@@ -136,8 +143,9 @@ fn selection(form: &Form) -> Result<Link, Failure> {
 
 /// The number of listed units among them.
 async fn listed(page: &Page, form: &Form) -> Result<u64, Failure> {
-    let counts = page.get(selection(form)?.join("counts").with("seen", false)).await?;
-    Ok(counts.items().iter().map(|row| row["count"].number()).sum())
+    let counts: envelope::List<DeviceCount> =
+        page.get(selection(form)?.join("counts").with("seen", false)).await?;
+    Ok(counts.data.iter().map(|row| row.count).sum())
 }
 
 async fn create_work(page: Page, form: Form) -> Reply {

@@ -6,6 +6,10 @@ mod queue;
 #[cfg(test)]
 mod tests;
 
+use serde::de::IgnoredAny;
+use wardmesh_model::inventory::look_alikes::AnswerView;
+use wardmesh_model::inventory::questions::{GroupView, QuestionView};
+
 use crate::figures::Figures;
 use crate::prelude::*;
 use evidence::Evidence;
@@ -17,11 +21,30 @@ pub(in crate::pages) const NONE_WAITING: &str = "No group is waiting for a name"
 
 const UNIDENTIFIED: &str = "no:class has:seen";
 
+/// A question that has a group of look-alikes.
+#[derive(Clone, Copy)]
+struct Question<'a> {
+    view: &'a QuestionView,
+    group: &'a GroupView,
+}
+
+impl<'a> Question<'a> {
+    fn of(view: &'a QuestionView) -> Option<Self> {
+        Some(Self { view, group: view.group.as_ref()? })
+    }
+
+    /// The sites that an answer is limited to; empty for all.
+    fn answer_sites(self) -> Vec<&'a str> {
+        let sites = self.view.write.body["sites"].as_array();
+        sites.into_iter().flatten().filter_map(Value::as_str).collect()
+    }
+}
+
 /// The reason that fleets may exist although no question is open.
 pub(in crate::pages) async fn obstacle(page: &Page) -> Result<Option<&'static str>, Failure> {
     let has_any = async |filter: &str| {
         let list = Link::api("/lists/devices").with("filter", filter).with("limit", 1);
-        Ok::<_, Failure>(!page.get(list).await?.items().is_empty())
+        Ok::<_, Failure>(!page.get::<List<IgnoredAny>>(list).await?.data.is_empty())
     };
     if !has_any("first_seen:>1d").await? {
         return Ok(Some("Groups form after a day of traffic"));
@@ -38,10 +61,10 @@ pub(in crate::pages) fn source(page: &Page) -> Link {
 }
 
 /// A question's address. Its ID changes with its registrants, so the link has its service and one of them.
-pub(in crate::pages) fn link(page: &Page, question: &Value) -> Link {
+pub(in crate::pages) fn link(page: &Page, question: &QuestionView) -> Link {
     page.link(PATH)
-        .with("service", question["group"]["service"].text())
-        .with("maker", question["subjects"][0]["key"].text())
+        .with("service", question.group.as_ref().map_or("", |group| &group.service))
+        .with("maker", question.subjects.first().map_or("", |one| &one.key))
 }
 
 pub(super) async fn show(page: Page) -> Reply {
@@ -50,7 +73,7 @@ pub(super) async fn show(page: Page) -> Reply {
         page.all(Link::api("/look-alikes")),
         Figures::today(&page),
     )?;
-    let queue = Queue::new(&page, &questions, &answers);
+    let queue = Queue::new(&page, &questions.data, &answers.data);
     let panel = match queue.current() {
         Some(question) => panel(&page, question, queue.next()).await?,
         None => {
@@ -71,16 +94,20 @@ pub(super) async fn show(page: Page) -> Reply {
 }
 
 /// The question as a heading, with its devices as a link.
-fn title(page: &Page, question: &Value) -> Html {
-    let devices = page.link("/devices").with("filter", question["group"]["filter"].text());
-    let count = html! { a href=(devices) { (ui::plural(question["devices"].number(), "device")) } };
+fn title(page: &Page, question: Question<'_>) -> Html {
+    let devices = page.link("/devices").with("filter", &question.group.filter);
+    let count = html! { a href=(devices) { (ui::plural(question.view.devices, "device")) } };
     html! { h2 {
-        @if let Some((before, after)) = question["question"].text().split_once("devices") { (before) (count) (after) }
-        @else { (question["question"].text()) " " (count) }
+        @if let Some((before, after)) = question.view.question.split_once("devices") { (before) (count) (after) }
+        @else { (question.view.question) " " (count) }
     } }
 }
 
-async fn panel(page: &Page, question: &Value, next: Option<&Value>) -> Result<Html, Failure> {
+async fn panel(
+    page: &Page,
+    question: Question<'_>,
+    next: Option<Question<'_>>,
+) -> Result<Html, Failure> {
     let may_answer = page.may("POST", "/look-alikes");
     let evidence = Evidence::read(page, question).await?;
     let facts = html! {
@@ -92,14 +119,14 @@ async fn panel(page: &Page, question: &Value, next: Option<&Value>) -> Result<Ht
             html! { div.card.asked { (facts) section.muted { "Your role cannot answer this." } } },
         );
     }
-    let next = next.map(|question| link(page, question));
-    let service = question["group"]["service"].text();
+    let next = next.map(|question| link(page, question.view));
+    let service = &question.group.service;
     Ok(html! {
         form.card.asked method="post" action=(page.link(PATH)) {
             (page.form_state())
             (ui::hidden("service", service))
             (ui::hidden("next", next.clone().unwrap_or_else(|| page.link(PATH))))
-            @for site in question["write"]["body"]["sites"].items() { (ui::hidden("sites", site.text())) }
+            @for site in question.answer_sites() { (ui::hidden("sites", site)) }
             (facts)
             section { (choices::fields(page, question).await?) }
             section.outcome { (outcome(page, question)) }
@@ -111,7 +138,7 @@ async fn panel(page: &Page, question: &Value, next: Option<&Value>) -> Result<Ht
             }
         }
         form #find-class method="get" action=(page.link(PATH).path()) hidden {
-            @for (name, value) in link(page, question).pairs() { (ui::hidden(name, value)) }
+            @for (name, value) in link(page, question.view).pairs() { (ui::hidden(name, value)) }
         }
     })
 }
@@ -121,15 +148,15 @@ fn key(name: impl maud::ToHtml) -> Html {
     html! { kbd aria-hidden="true" { (name) } }
 }
 
-fn outcome(page: &Page, question: &Value) -> Html {
+fn outcome(page: &Page, question: Question<'_>) -> Html {
     // Without a name of its own, the server's export would replace the CMMS's or another server's.
     let plain =
         |letter: char| if letter.is_ascii_alphanumeric() || letter == '.' { letter } else { '-' };
-    let service = String::from_iter(question["group"]["service"].text().chars().map(plain));
+    let service = String::from_iter(question.group.service.chars().map(plain));
     let import = page.link("/devices/import").with("list", format!("server-{service:.56}"));
-    let sites = &question["write"]["body"]["sites"];
+    let sites = question.answer_sites();
     html! {
-        h3 { "With this answer " @if !sites.items().is_empty() { small { "Only at " (page.site_titles(sites)) } } }
+        h3 { "With this answer " @if !sites.is_empty() { small { "Only at " (page.site_titles(&sites)) } } }
         dl.trio {
             div { dt { "Count" } dd { "Later arrivals are named too. A fleet that is also in an equipment list counts once, by the larger number." } }
             div { dt { "Protection" } dd { "Risk and detection follow the class. Exported rules change only after an approval." } }
@@ -155,15 +182,15 @@ pub(super) async fn answer(page: Page, form: Form) -> Reply {
     body["service"] = form.get("service").into();
     body["registrants"] = json!(registrants);
     body["sites"] = json!(form.all("sites"));
-    let stored = page.send("POST", Link::api("/look-alikes"), &body).await?;
+    let stored: AnswerView = page.send("POST", Link::api("/look-alikes"), &body).await?.read()?;
     let is_split = body["answer"] == "mixed" && registrants.len() > 1;
     let to = match is_split {
         true => page.link(PATH).with("service", form.get("service")),
         false => Link::named(form.get("next")),
     };
-    let devices = ui::plural(stored["devices"].number(), "device");
+    let devices = ui::plural(stored.devices, "device");
     let message = format!("Answered for {devices}: {}.", queue::answer_name(&stored));
-    page.done(to.with("answered", stored["id"].text()), &message)
+    page.done(to.with("answered", &stored.id), &message)
 }
 
 /// Removes an answer, and returns to its question.

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use wardmesh_common::net::MacAddress;
+use wardmesh_model::inventory::device_row::DeviceRow;
 
 use crate::prelude::*;
 
@@ -11,9 +12,8 @@ const IDENTIFIERS_MAX: usize = 100;
 /// The devices that a filter of IDs has room for.
 const LISTED_MAX: usize = 50;
 
-/// Each filter of `/devices`, and the member that has its values.
-const KINDS: [(&str, &str); 4] =
-    [("ip", "ips"), ("mac", "macs"), ("serial", "serial"), ("asset_tag", "asset_tag")];
+/// The filters of `/devices` that find an identifier.
+const FILTERS: [&str; 4] = ["ip", "mac", "serial", "asset_tag"];
 
 /// A pasted value, in the spelling of the API if it is an address.
 struct Identifier {
@@ -37,18 +37,20 @@ impl Identifier {
         is_number.then(|| Self { text: word.to_owned(), filters: &["serial", "asset_tag"] })
     }
 
-    fn is_of(&self, device: &Value) -> bool {
-        let members = KINDS.iter().filter(|(filter, _)| self.filters.contains(filter));
-        let mut values =
-            members.flat_map(|(_, member)| device[member].items().iter().chain([&device[member]]));
-        values.any(|value| value.text().eq_ignore_ascii_case(&self.text))
+    fn is_of(&self, device: &DeviceRow<'_>) -> bool {
+        let finds = |filter: &str, value: &str| {
+            self.filters.contains(&filter) && value.eq_ignore_ascii_case(&self.text)
+        };
+        device.ips.iter().any(|ip| finds("ip", &ip.to_string()))
+            || device.macs.iter().any(|mac| finds("mac", &mac.to_string()))
+            || finds("serial", device.serial.text())
+            || finds("asset_tag", device.asset_tag.text())
     }
 }
 
 /// `None` unless a text is only two or more identifiers. It may begin like a filter, as in `ip:10.0.0.1, 10.0.0.2`.
 fn identifiers(text: &str) -> Option<Vec<Identifier>> {
-    let named =
-        text.trim().split_once(':').filter(|(name, _)| KINDS.iter().any(|(own, _)| own == name));
+    let named = text.trim().split_once(':').filter(|(name, _)| FILTERS.contains(name));
     let values = named.map_or(text, |(_, values)| values);
     let words = values.split(|sign: char| sign.is_whitespace() || ",;".contains(sign));
     let all: Vec<_> =
@@ -63,33 +65,34 @@ pub(in crate::pages) async fn lookup(page: &Page, text: &str) -> Result<Option<H
         let advice = format!("Paste at most {IDENTIFIERS_MAX} addresses or numbers at once.");
         return Ok(Some(ui::notice(Tone::Medium, "The list is too long", advice)));
     }
-    let mut found = Vec::<Value>::new();
-    for (filter, _) in KINDS {
+    let mut found = Vec::<DeviceRow<'_>>::new();
+    for filter in FILTERS {
         let own = Vec::from_iter(wanted.iter().filter(|one| one.filters.contains(&filter)));
         if own.is_empty() {
             continue;
         }
         let source = Link::api("/devices").with("seen", "any").with("site", page.site());
-        let list =
+        let list: List<DeviceRow<'_>> =
             page.all(own.iter().fold(source, |link, one| link.and(filter, &one.text))).await?;
-        for device in list.items().iter().filter(|device| own.iter().any(|one| one.is_of(device))) {
-            if found.iter().all(|known| known["id"] != device["id"]) {
-                found.push(device.clone());
+        for device in list.data.into_iter().filter(|device| own.iter().any(|one| one.is_of(device)))
+        {
+            if found.iter().all(|known| known.id != device.id) {
+                found.push(device);
             }
         }
     }
     let is_unknown = |one: &&Identifier| !found.iter().any(|device| one.is_of(device));
     let unknown = Vec::from_iter(wanted.iter().filter(is_unknown).map(|one| one.text.as_str()));
-    let ids = Vec::from_iter(found.iter().map(|device| device["id"].text()));
+    let ids = Vec::from_iter(found.iter().map(|device| device.id.as_str()));
     let list = page.link("/devices").with("filter", format!("id:{}", ids.join(",")));
     let aside = html! { @if ids.len() <= LISTED_MAX { a href=(list) { "Open as a list" } } };
     let table = Table::new("Devices").columns(&["Pasted", "Device", "Risk", "Class", "Place"]);
     let table = table.rows(&found, |device| html! {
         td.mono { @for one in wanted.iter().filter(|one| one.is_of(device)) { div { (one.text) } } }
-        td.name { (ui::device_link(device)) }
-        td { (ui::risk(&device["risk"])) }
-        td { (ui::label(device["class"].or("unidentified"))) small { (device["model"].text()) } }
-        td { (page.site_titles(&device["sites"])) small { (device["location"].text()) } }
+        td.name { (ui::device_link(Some(&device.id), &device.display_name)) }
+        td { (ui::risk(&device.risk)) }
+        td { (ui::label(device.class.or_text("unidentified"))) small { (device.model.text()) } }
+        td { (page.site_titles(&device.sites)) small { (device.location.text()) } }
     });
     Ok(Some(html! {
         @if !unknown.is_empty() {
@@ -105,9 +108,9 @@ mod tests {
     use crate::testing::FakeApi;
 
     fn api() -> FakeApi {
-        let pump =
-            json!({"id": "dev_1", "name": "Pump 1", "ips": ["10.20.1.2"], "serial": "SN001"});
-        let monitor = json!({"id": "dev_2", "name": "Monitor 2", "macs": ["00:12:21:c0:f4:e1"]});
+        let pump = json!({"id": "dev_1", "display_name": "Pump 1", "ips": ["10.20.1.2"], "serial": "SN001"});
+        let monitor =
+            json!({"id": "dev_2", "display_name": "Monitor 2", "macs": ["00:12:21:c0:f4:e1"]});
         FakeApi::new()
             .on("GET /devices?ip=10.20.1.2", json!({"data": [pump]}))
             .on("GET /devices?serial=sn001", json!({"data": [pump]}))

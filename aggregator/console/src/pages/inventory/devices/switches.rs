@@ -1,25 +1,27 @@
 //! Switches and access points: polls, locations and pasted MAC address tables.
 
+use wardmesh_model::inventory::networks::{PortsImported, SwitchView};
+
 use crate::pages::parts;
 use crate::prelude::*;
 
 pub(super) async fn show(page: Page) -> Reply {
-    let list = parts::list_where(&page, Link::api("/networks/switches"), |one| {
-        parts::in_view(&page, &one["site"])
+    let list = parts::list_where(&page, Link::api("/networks/switches"), |one: &SwitchView| {
+        parts::in_view(&page, std::slice::from_ref(&one.site))
     })
     .await?;
     let table = Table::new("Switches").columns(&["Switch or access point", "Site", "Location", "Latest poll", "Outage"])
         .empty("No switch is polled or has a location", "Ports come from mirrored RADIUS accounting, DHCP option 82, LLDP and CDP, from a sensor’s snmp source, and from pasted tables.")
         .paged(&page, &list)
-        .rows(list.items(), |one| html! {
-            td { a href=(Link::console("/devices").with("site", one["site"].text()).with("q", one["name"].text())) { (one["name"].text()) } small { (one["address"].text()) } }
-            td { (page.site_title(one["site"].text())) }
-            td { (ui::or_dash(one["location"].text())) }
+        .rows(&list.data, |one| html! {
+            td { a href=(Link::console("/devices").with("site", &one.site).with("q", &one.name)) { (one.name) } small { (one.address.text()) } }
+            td { (page.site_title(&one.site)) }
+            td { (ui::or_dash(one.location.text())) }
             td {
-                @if one["polled_at"].is_string() { (ui::ago(&page, &one["polled_at"])) } @else { "Not polled" }
-                @if let Some(fault) = one["fault"].as_str() { " " (ui::badge(Tone::High, "Failed")) small { (ui::sentence(fault)) } }
+                @if one.polled_at.is_some() { (ui::ago(&page, one.polled_at)) } @else { "Not polled" }
+                @if let Some(fault) = &one.fault { " " (ui::badge(Tone::High, "Failed")) small { (ui::sentence(fault)) } }
             }
-            td { a href=(Link::console("/devices/impact").with("site", one["site"].text()).with("of", one["name"].text())) { "Impact" } }
+            td { a href=(Link::console("/devices/impact").with("site", &one.site).with("of", &one.name)) { "Impact" } }
         });
     let site = |name| Field::new(name, "Site").value(page.site()).select(page.site_options());
     let heading = Heading::new("Switches").parent("Devices", page.link("/devices"));
@@ -59,24 +61,23 @@ pub(super) async fn import(page: Page, form: Form) -> Reply {
     let to = Link::api("/networks/ports/import")
         .with("site", form.get("ports_site"))
         .with("switch", form.get("switch"));
-    let answer = page
+    let answer: PortsImported = page
         .send_bytes(
             "POST",
             to,
             &[("content-type", "text/csv")],
             form.get("table").to_owned().into(),
         )
-        .await?;
-    let uplinks = answer["uplinks"].members().map(|(port, count)| {
+        .await?
+        .read()?;
+    let uplinks = answer.uplinks.iter().map(|(port, count)| {
         format!("{port} has {count} addresses, so it was taken for an uplink.")
     });
-    let skipped = answer["skipped"]
-        .items()
-        .iter()
-        .map(|one| format!("Line {} was skipped: {}.", one["line"], one["reason"].text()));
+    let skipped =
+        answer.skipped.iter().map(|one| format!("Line {} was skipped: {}.", one.line, one.reason));
     parts::imported(
         &page,
-        &format!("MAC addresses with a port: {}.", answer["attached"]),
-        &uplinks.chain(skipped).collect(),
+        &format!("MAC addresses with a port: {}.", answer.attached),
+        &uplinks.chain(skipped).collect::<Vec<_>>(),
     )
 }

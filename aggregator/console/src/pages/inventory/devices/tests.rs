@@ -6,22 +6,29 @@ use crate::testing::{FakeApi, MARKUP};
 /// An API in which every text that a device or a user controls holds markup.
 fn api() -> FakeApi {
     let names = [
-        "name", "vendor", "model", "serial", "class", "location", "os", "value", "title", "reason",
-        "source", "advisory", "protocol",
+        "name",
+        "display_name",
+        "vendor",
+        "model",
+        "serial",
+        "class",
+        "location",
+        "os",
+        "value",
+        "title",
+        "reason",
+        "source",
+        "advisory",
+        "protocol",
     ];
     let mut item: Value = names.into_iter().map(|name| (name, MARKUP)).collect();
     item["id"] = "dev_1".into();
-    item["remote"] = item.clone();
-    let lists = [
-        "devices",
-        "devices/lists",
-        "devices/reconciliation",
-        "findings",
-        "flows",
-        "policies",
-        "recalls",
-    ]
-    .map(String::from);
+    item["seen"] = true.into();
+    item["remote"] =
+        json!({ "id": "dev_01JGZ8K3M5N7P9Q1R3S5T7V9W2", "name": MARKUP, "class": MARKUP });
+    let finding = json!({ "title": MARKUP, "display_title": MARKUP, "protocol": MARKUP });
+    let lists = ["devices", "devices/lists", "devices/reconciliation", "flows", "policies"]
+        .map(String::from);
     let parts = ["classification", "evidence", "history", "exposures", "software"]
         .map(|part| format!("devices/dev_1/{part}"));
     let term = |text| json!({ "text": text, "label": MARKUP, "words": MARKUP });
@@ -30,6 +37,8 @@ fn api() -> FakeApi {
         json!({ "data": [{ "id": "dev_1", "cells": { "name": [MARKUP] } }], "summary": summary });
     let api = FakeApi::new()
         .on("GET /devices/dev_1", item.clone())
+        .on("GET /findings", json!({ "data": [finding] }))
+        .on("GET /recalls", json!({ "data": [{ "id": MARKUP, "reason": MARKUP }] }))
         .on("GET /lists/devices", list)
         .on("PATCH /devices/dev_1", json!({}));
     lists
@@ -184,7 +193,8 @@ async fn an_unrecognised_file_can_still_be_mapped() {
 #[tokio::test]
 async fn an_unchecked_device_is_not_shown_as_a_low_score() {
     let risk = json!({ "score": 0, "level": "none", "assessment": "not_checked", "assessment_reason": "product not identified" });
-    let api = FakeApi::new().on("GET /devices/dev_1", json!({ "id": "dev_1", "risk": risk }));
+    let api = FakeApi::new()
+        .on("GET /devices/dev_1", json!({ "id": "dev_1", "seen": true, "risk": risk }));
     let summary = api.get("/console/devices/dev_1").await;
     summary.assert_has(">Not checked<");
     summary.assert_has("Not checked: product not identified");
@@ -218,7 +228,7 @@ async fn evidence_is_shown_in_words_and_without_a_percentage() {
     let class =
         json!({"field": "class", "value": "ultrasound", "confidence": 900, "evidence": [fact]});
     let api = FakeApi::new()
-        .on("GET /devices/dev_1", json!({"id": "dev_1"}))
+        .on("GET /devices/dev_1", json!({"id": "dev_1", "seen": true}))
         .on("GET /devices/dev_1/classification", json!({"data": [class]}));
     let answer = api.get("/console/devices/dev_1?tab=evidence").await;
     answer.assert_has("Offers to send ultrasound images");
@@ -317,7 +327,7 @@ async fn the_cves_of_one_software_are_one_row() {
     let group = json!({ "software": MARKUP, "cves": 1200, "known_exploited": 3 });
     let rows = json!({ "data": [{ "advisory": "CVE-2099-0001", "urgency": "now", "act_within_days": 7, "group": group }] });
     let api = FakeApi::new()
-        .on("GET /devices/dev_1", json!({ "id": "dev_1" }))
+        .on("GET /devices/dev_1", json!({ "id": "dev_1", "seen": true }))
         .on("GET /devices/dev_1/exposures", rows);
     let page = api.get("/console/devices/dev_1?tab=exposures").await;
     page.assert_escaped();
@@ -332,7 +342,7 @@ async fn the_state_card_approves_retires_and_returns_a_device() {
         ("in-service", "approved", vec!["Retire"]),
         ("retired", "retired", vec!["Return to service"]),
     ] {
-        let device = json!({"id": "dev_1", "lifecycle": lifecycle, "in_effect": {"state": state}});
+        let device = json!({"id": "dev_1", "seen": true, "lifecycle": lifecycle, "in_effect": {"state": state}});
         let api = FakeApi::new().on("GET /devices/dev_1", device);
         let body = api.get("/console/devices/dev_1").await.body;
         let buttons = ["Approve", "Retire", "Return to service"].into_iter();

@@ -1,5 +1,7 @@
 //! The forms of the set-up steps. Those about the machine exist only under `serve`.
 
+use wardmesh_model::system::setup::{MachineStatus, Setup};
+
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -12,8 +14,8 @@ pub(super) fn form(page: &Page, step: &str, body: Html) -> Html {
 }
 
 /// A form about the machine, unless a flag of `serve` has settled its choice.
-pub(super) fn unless_flag(machine: &Value, flag: &str, form: Html) -> Html {
-    match machine["flags"].items().iter().any(|one| one == flag) {
+pub(super) fn unless_flag(machine: &MachineStatus, flag: &str, form: Html) -> Html {
+    match machine.flags.iter().any(|one| one == flag) {
         true => {
             html! { p.muted { "The server was started with " code { (flag) } ", which sets this." } }
         }
@@ -29,18 +31,18 @@ pub(super) fn skip(page: &Page, step: &str, is_skipped: bool) -> Html {
     )
 }
 
-pub(super) fn of(page: &Page, step: &str, machine: &Value) -> Html {
+pub(super) fn of(page: &Page, step: &str, machine: Option<&MachineStatus>) -> Html {
     let link = |path, label: &str| html! { p { a.button href=(Link::console(path)) { (label) } } };
-    let is_serve = machine.is_object();
+    let is_serve = machine.is_some();
     html! {
         @match step {
             "traffic" => {
-                @if is_serve { (unless_flag(machine, "--interface", capture(page, machine))) }
-                @if page.sites.items().is_empty() { (link("/admin", "Add a site")) } @else { (link("/admin/sensors", "Enrol a sensor on another host")) }
+                @if let Some(machine) = machine { (unless_flag(machine, "--interface", capture(page, machine))) }
+                @if page.sites.data.is_empty() { (link("/admin", "Add a site")) } @else { (link("/admin/sensors", "Enrol a sensor on another host")) }
             }
             "networks" => p.row { @for (id, title) in page.site_options() { a.button href=(Link::console("/admin/sites").join(id)) { "Networks of " (title) } } },
             "feeds" => {
-                @if is_serve { (feeds(page, machine)) }
+                @if let Some(machine) = machine { (feeds(page, machine)) }
                 (link("/admin/feeds", if is_serve { "Import files instead" } else { "Open the feeds" }))
             }
             "equipment" => (link("/devices/import", "Upload an equipment list")),
@@ -53,23 +55,23 @@ pub(super) fn of(page: &Page, step: &str, machine: &Value) -> Html {
             },
             "mail" => @if page.may("POST", "/sinks") { (mail(page, is_serve)) details { summary { "Use Microsoft 365" } (microsoft_mail(page, is_serve)) } },
             "people" => (link("/admin/people", "Invite people")),
-            "backups" => @if is_serve { (backup_faults(page)) (backup_key(page, machine)) (unless_flag(machine, "--backup-dir", backups(page, machine))) }
+            "backups" => @if let Some(machine) = machine { (backup_faults(page)) (backup_key(page, machine)) (unless_flag(machine, "--backup-dir", backups(page, machine))) }
                 @else { p { "Turn on the chart's backup job, or run " code { "wardmesh snapshot save FILE" } " daily." } },
             _ => (link("/admin/people", "See the recommended settings")),
         }
     }
 }
 
-fn capture(page: &Page, machine: &Value) -> Html {
+fn capture(page: &Page, machine: &MachineStatus) -> Html {
     form(
         page,
         "traffic",
         html! {
-            @if let Some(error) = machine["capture_error"].as_str() { p { strong { (ui::sentence(error)) "." } } }
+            @if let Some(error) = &machine.capture_error { p { strong { (ui::sentence(error)) "." } } }
             fieldset.choices {
                 legend { "Interfaces that receive the mirror" }
-                @for name in machine["interfaces"].items() {
-                    (Field::new("interface", name.text()).value(name.text()).checkbox(machine["capturing"].items().contains(name)))
+                @for name in &machine.interfaces {
+                    (Field::new("interface", name).value(name).checkbox(machine.capturing.contains(name)))
                 }
             }
             button.primary { "Capture" }
@@ -77,7 +79,7 @@ fn capture(page: &Page, machine: &Value) -> Html {
     )
 }
 
-fn feeds(page: &Page, machine: &Value) -> Html {
+fn feeds(page: &Page, machine: &MachineStatus) -> Html {
     form(
         page,
         "feeds",
@@ -144,15 +146,15 @@ fn microsoft_url(tenant: &str, client: &str) -> Result<String, Failure> {
 
 fn backup_faults(page: &Page) -> Html {
     html! {
-        @for fault in page.faults["faults"].items().iter().filter(|one| one["check"] == "backup") {
-            p { strong { (ui::sentence(fault["message"].text())) ". " } (ui::advice(page, &ui::sentence(fault["remedy"].text()))) "." }
+        @for fault in super::faults(page).filter(|one| one.check == "backup") {
+            p { strong { (ui::sentence(&fault.message)) ". " } (ui::advice(page, &ui::sentence(&fault.remedy))) "." }
         }
     }
 }
 
-fn backup_key(page: &Page, machine: &Value) -> Html {
+fn backup_key(page: &Page, machine: &MachineStatus) -> Html {
     html! {
-        @if machine["backup_key_unsaved"].flag() {
+        @if machine.backup_key_unsaved {
             (form(page, "backup-key", html! { button.primary { "Download the key" } }))
             (form(page, "backup-key-saved", html! {
                 (Field::new("saved", "The key is saved on another machine, such as in a password manager").required().checkbox(false))
@@ -163,20 +165,20 @@ fn backup_key(page: &Page, machine: &Value) -> Html {
     }
 }
 
-fn backups(page: &Page, machine: &Value) -> Html {
+fn backups(page: &Page, machine: &MachineStatus) -> Html {
     form(
         page,
         "backups",
         html! {
-            (Field::new("dir", "Folder").value(machine["backup_dir"].text()).hint("An absolute path on another disk or a share. The packaged service can write to /var/backups/wardmesh.").required().text())
-            (Field::new("recipient", "Encrypt to this age public key (optional)").value(machine["backup_recipients"][0].text()).placeholder("age1…").hint("Leave it empty, and Wardmesh makes a key for you to save.").text())
+            (Field::new("dir", "Folder").value(machine.backup_dir.text()).hint("An absolute path on another disk or a share. The packaged service can write to /var/backups/wardmesh.").required().text())
+            (Field::new("recipient", "Encrypt to this age public key (optional)").value(machine.backup_recipients.first().map_or("", String::as_str)).placeholder("age1…").hint("Leave it empty, and Wardmesh makes a key for you to save.").text())
             button.primary { "Back up now and daily" }
         },
     )
 }
 
-pub(super) async fn change_machine(page: &Page, change: Value) -> Result<Value, Failure> {
-    page.send("POST", Link::api("/setup/machine"), &change).await
+pub(super) async fn change_machine(page: &Page, change: Value) -> Result<MachineStatus, Failure> {
+    page.send("POST", Link::api("/setup/machine"), &change).await?.read()
 }
 
 /// Tests the notification, and only then saves it with its password.
@@ -220,9 +222,9 @@ pub(super) async fn submit(page: Page, Path(step): Path<String>, form: Form) -> 
             let status = change_machine(&page, json!({ "change": "update_feeds" })).await?;
             let (is_daily, is_settled) = (
                 form.optional("daily").is_some(),
-                status["flags"].items().contains(&json!("--update-advisories")),
+                status.flags.iter().any(|flag| flag == "--update-advisories"),
             );
-            if !is_settled && status["daily_feeds"] != is_daily {
+            if !is_settled && status.daily_feeds != is_daily {
                 change_machine(&page, json!({ "change": "daily_feeds", "enabled": is_daily }))
                     .await?;
             }
@@ -253,10 +255,13 @@ pub(super) async fn submit(page: Page, Path(step): Path<String>, form: Form) -> 
             "A backup has started."
         }
         "skip" => {
-            let (state, step) = (page.get(Link::api("/setup")).await?, json!(form.get("step")));
-            let (same, mut skipped): (Vec<_>, Vec<_>) =
-                state["skipped"].items().iter().partition(|one| **one == step);
-            skipped.extend(same.is_empty().then_some(&step));
+            let Setup { mut skipped, .. } = page.get(Link::api("/setup")).await?;
+            let step = form.get("step");
+            if skipped.iter().any(|one| one == step) {
+                skipped.retain(|one| one != step);
+            } else {
+                skipped.push(step.to_owned());
+            }
             page.send("PUT", Link::api("/setup"), &json!({ "skipped": skipped })).await?;
             "Checklist saved."
         }

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 
 use axum::body::Bytes;
+use wardmesh_model::access::settings::AccessView;
+use wardmesh_model::system::setup::{MachineStatus, Setup};
 
 use super::Check;
 use super::forms::{self, change_machine, unless_flag};
@@ -13,45 +15,36 @@ use crate::prelude::*;
 const REQUIRE_MFA: &str = "WARDMESH__HTTP__REQUIRE_MFA";
 
 /// The site's name, unless it is still the ID.
-fn site_name<'a>(page: &'a Page, machine: &'a Value) -> &'a str {
-    let id = machine["site"].text();
+fn site_name<'a>(page: &'a Page, machine: &'a MachineStatus) -> &'a str {
+    let id = machine.site.as_str();
     Some(page.site_title(id)).filter(|title| *title != id).unwrap_or_default()
 }
 
-/// `None` unless `serve` runs the node.
-pub(super) fn check(page: &Page, step: &str, machine: &Value) -> Option<Check> {
-    machine.as_object()?;
+pub(super) fn check(page: &Page, step: &str, machine: &MachineStatus) -> Check {
     let failure = |check: &str| {
-        let mut all = page.faults["faults"].items().iter();
-        let fault = all.find(|one| one["check"] == check && one["failed"].flag())?;
-        Some(Check { is_done: false, says: ui::sentence(fault["message"].text()) })
+        let fault = super::faults(page).find(|one| one.check == check && one.failed)?;
+        Some(Check { is_done: false, says: ui::sentence(&fault.message) })
     };
-    Some(match step {
+    match step {
         "site" => {
             let name = site_name(page, machine);
-            Check::new(!name.is_empty(), name, format!("It is called “{}”", machine["site"].text()))
+            Check::new(!name.is_empty(), name, format!("It is called “{}”", machine.site))
         }
         "network" => failure("address").unwrap_or_else(|| {
-            Check::new(
-                machine["open_to_network"].flag(),
-                machine["url"].text(),
-                "Only this machine can reach it",
-            )
+            Check::new(machine.open_to_network, &machine.url, "Only this machine can reach it")
         }),
         "certificate" => failure("certificate").unwrap_or_else(|| {
             Check::new(
-                machine["own_certificate"].flag(),
+                machine.own_certificate,
                 "Your certificate is in use",
                 "Wardmesh issues its own",
             )
         }),
         _ => {
-            let fault = match machine["recovery_error"].as_str() {
+            let fault = match machine.recovery_error.as_deref() {
                 Some(error) => error,
-                None if machine["recovery_recipients"].items().is_empty() => {
-                    "no recovery file is kept"
-                }
-                None if machine["backup_dir"].is_null() => {
+                None if machine.recovery_recipients.is_empty() => "no recovery file is kept",
+                None if machine.backup_dir.is_none() => {
                     "it is kept beside the backups, which have no folder yet"
                 }
                 None => "",
@@ -62,16 +55,20 @@ pub(super) fn check(page: &Page, step: &str, machine: &Value) -> Option<Check> {
                 ui::sentence(fault),
             )
         }
-    })
+    }
 }
 
-/// `None` for another step, and unless `serve` runs the node.
-pub(super) fn form(page: &Page, step: &str, machine: &Value, access: &Value) -> Option<Html> {
-    machine.as_object()?;
+/// `None` for another step.
+pub(super) fn form(
+    page: &Page,
+    step: &str,
+    machine: &MachineStatus,
+    access: Option<&AccessView>,
+) -> Option<Html> {
     let form = |body| forms::form(page, step, body);
     Some(match step {
         "site" => form(html! { div.filters {
-            (ui::hidden("site", machine["site"].text()))
+            (ui::hidden("site", &machine.site))
             (Field::new("title", "Site name").value(site_name(page, machine)).placeholder("Harbour Clinic").required().text())
             button.primary { "Save name" }
         } }),
@@ -81,7 +78,7 @@ pub(super) fn form(page: &Page, step: &str, machine: &Value, access: &Value) -> 
         }
         "recovery" => html! {
             (unless_flag(machine, "--backup-recipient", form(recovery(machine))))
-            @if !machine["recovery_recipients"].items().is_empty() {
+            @if !machine.recovery_recipients.is_empty() {
                 (forms::form(page, "recovery-file", html! { button { "Download the recovery file" } }))
             }
             p.muted { "A download and a new key each need your second factor, and raise a finding." }
@@ -91,10 +88,10 @@ pub(super) fn form(page: &Page, step: &str, machine: &Value, access: &Value) -> 
     })
 }
 
-fn network(machine: &Value) -> Html {
-    let is_open = machine["open_to_network"].flag();
-    let url = url::Url::parse(machine["url"].text()).ok().filter(|_| is_open);
-    let host = url.as_ref().and_then(url::Url::host_str).unwrap_or(machine["host_name"].text());
+fn network(machine: &MachineStatus) -> Html {
+    let is_open = machine.open_to_network;
+    let url = url::Url::parse(&machine.url).ok().filter(|_| is_open);
+    let host = url.as_ref().and_then(url::Url::host_str).unwrap_or(&machine.host_name);
     html! {
         (Field::new("host", "This server's DNS name or IP address").value(host).hint("Remote sensors remember it, so a name is best.").required().text())
         p.row {
@@ -104,19 +101,23 @@ fn network(machine: &Value) -> Html {
     }
 }
 
-fn certificate(machine: &Value) -> Html {
+fn certificate(machine: &MachineStatus) -> Html {
     html! {
         (Field::new("chain", "Certificate, followed by its chain (PEM)").required().textarea(4))
         (Field::new("secret_key", "Private key (PEM)").hint("Kept in a file on this machine.").required().textarea(4))
         p.row {
             button.primary { "Use this certificate" }
-            @if machine["own_certificate"].flag() { button name="remove" value="true" formnovalidate { "Remove the certificate" } }
+            @if machine.own_certificate { button name="remove" value="true" formnovalidate { "Remove the certificate" } }
         }
     }
 }
 
-fn recovery(machine: &Value) -> Html {
-    let key = machine["recovery_recipients"][0].or(machine["backup_recipients"][0].text());
+fn recovery(machine: &MachineStatus) -> Html {
+    let key = machine
+        .recovery_recipients
+        .first()
+        .or(machine.backup_recipients.first())
+        .map_or("", String::as_str);
     html! {
         (Field::new("recipient", "Encrypt it to this age public key").value(key).placeholder("age1…")
             .hint("On another machine, “age-keygen -o backup-key.txt” prints one. Check that you hold its private key.").required().text())
@@ -124,14 +125,19 @@ fn recovery(machine: &Value) -> Html {
     }
 }
 
+/// The distinct values, sorted and separated by commas.
+fn listed<'a>(values: impl IntoIterator<Item = &'a String>) -> String {
+    let all: BTreeSet<_> = values.into_iter().map(String::as_str).collect();
+    Vec::from_iter(all).join(", ")
+}
+
 /// The present access settings, with the recommended ones filled in.
-fn limits(machine: &Value, access: &Value) -> Html {
-    let listed = |members: &[&str]| {
-        let all: BTreeSet<_> =
-            members.iter().flat_map(|name| access[name].items()).map(Value::text).collect();
-        Vec::from_iter(all).join(", ")
-    };
-    let idle = match access["idle_timeout_seconds"].as_u64().unwrap_or(900) {
+fn limits(machine: &MachineStatus, access: Option<&AccessView>) -> Html {
+    let networks = access.map_or_default(|access| listed(&access.allowed_networks));
+    let bindings = access.map_or_default(|access| {
+        listed(access.secret_hosts.iter().chain(&access.secret_hosts_in_use))
+    });
+    let idle = match access.and_then(|access| access.idle_timeout_seconds).unwrap_or(900) {
         seconds if seconds % 60 == 0 => format!("{}m", seconds / 60),
         seconds => format!("{seconds}s"),
     };
@@ -139,9 +145,9 @@ fn limits(machine: &Value, access: &Value) -> Html {
         (unless_flag(machine, REQUIRE_MFA, Field::new("require_mfa", "Admit only people with a second factor to the console and approvals").checkbox(true)))
         (unless_flag(machine, "WARDMESH__HTTP__IDLE_TIMEOUT", Field::new("idle_timeout", "End idle sessions after").value(&idle).text()))
         (unless_flag(machine, "WARDMESH__DELIVERY__ALLOWED_NETWORKS", Field::new("allowed_networks", "Networks that notifications and connectors may reach")
-            .value(&listed(&["allowed_networks"])).placeholder("10.20.0.0/16").hint("Leave it empty for any.").text()))
+            .value(&networks).placeholder("10.20.0.0/16").hint("Leave it empty for any.").text()))
         (unless_flag(machine, "WARDMESH__DELIVERY__SECRET_HOSTS", Field::new("bindings", "Hosts to which each stored password may go")
-            .value(&listed(&["secret_hosts", "secret_hosts_in_use"])).placeholder("mail-password=mail.example.org").text()))
+            .value(&bindings).placeholder("mail-password=mail.example.org").text()))
         button.primary { "Apply and restart" }
     }
 }
@@ -149,8 +155,9 @@ fn limits(machine: &Value, access: &Value) -> Html {
 /// A field that a variable settles is not in the form, and is left out of the change.
 async fn access_change(page: &Page, form: &Form) -> Result<Value, Failure> {
     let sent = |name| form.pairs().any(|(own, _)| own == name).then(|| form.get(name));
-    let setup = page.get(Link::api("/setup")).await?;
-    let is_settled = setup["machine"]["flags"].items().contains(&json!(REQUIRE_MFA));
+    let setup: Setup = page.get(Link::api("/setup")).await?;
+    let is_settled =
+        setup.machine.is_some_and(|machine| machine.flags.iter().any(|flag| flag == REQUIRE_MFA));
     Ok(json!({
         "change": "access",
         "require_mfa": (!is_settled).then(|| sent("require_mfa").is_some()),
@@ -194,14 +201,14 @@ pub(super) async fn submit(page: &Page, step: &str, form: &Form) -> Reply {
         _ => return Err(Failure::not_found("There is no such step.")),
     };
     let status = change_machine(page, change).await?;
-    if !status["restarting"].flag() {
+    if !status.restarting {
         return page.done(Link::console("/setup"), "Saved.");
     }
-    let origin = if step == "access" { "" } else { status["url"].text() };
+    let origin = if step == "access" { "" } else { &status.url };
     page.render(Heading::new("The server is restarting").parent("Set-up", Link::console("/setup")), html! {
         div.card.stack {
             p { "The change is saved. The restart takes a few seconds, and you may have to sign in again." }
-            @if origin.starts_with("https:") && !status["own_certificate"].flag() {
+            @if origin.starts_with("https:") && !status.own_certificate {
                 p { "Your browser will warn of an unknown CA until you add your own certificate in the next step." }
             }
             p { a.button.primary href={ (origin) "/console/setup" } { "Continue" @if !origin.is_empty() { " at " (origin) } } }

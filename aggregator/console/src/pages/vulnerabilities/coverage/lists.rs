@@ -1,5 +1,8 @@
 //! The lists behind the bars for networks and detection.
 
+use wardmesh_model::detection::settings::BehaviourCoverage;
+use wardmesh_model::inventory::networks::NetworkView;
+
 use super::DETECTION;
 use crate::prelude::*;
 
@@ -9,19 +12,19 @@ fn heading(page: &Page, title: &str, lead: &str) -> Heading {
 
 pub(super) async fn networks(page: Page) -> Reply {
     let source = page.forward(Link::api("/networks"), &["site", "blind_spot"]);
-    let networks = page.list(source.clone()).await?;
+    let networks: List<NetworkView> = page.list(source.clone()).await?;
     let table = Table::new("Networks")
         .columns(&["Network", "Name", "Site", "Zone", "Last traffic"])
         .empty("No such network", html! { "Subnets are listed for each " a href=(page.link("/admin")) { "site" } "." })
         .export(&source)
         .paged(&page, &networks)
-        .rows(networks.items(), |one| html! {
-            @let site = one["site"].text();
-            td.mono.name { a href=(Link::console("/devices").with("site", site).with("subnet", one["prefix"].text())) { (one["prefix"].text()) } }
-            td { (ui::or_dash(one["name"].text())) }
+        .rows(&networks.data, |one| html! {
+            @let site = &one.site;
+            td.mono.name { a href=(Link::console("/devices").with("site", site).with("subnet", &one.prefix)) { (one.prefix) } }
+            td { (ui::or_dash(one.name.text())) }
             td { a href=(Link::console("/admin/sites").join(site)) { (page.site_title(site)) } }
-            td { (ui::or_dash(ui::label(one["zone"].text()))) }
-            td { @if one["blind_spot"].flag() { (ui::badge(Tone::High, "Blind spot")) " " } (ui::ago(&page, &one["last_seen"])) }
+            td { (ui::or_dash(ui::label(one.zone.text()))) }
+            td { @if one.blind_spot == Some(true) { (ui::badge(Tone::High, "Blind spot")) " " } (ui::ago(&page, one.last_seen)) }
         });
     let choice = Field::new("blind_spot", "Traffic")
         .value(page.query("blind_spot"))
@@ -34,8 +37,8 @@ pub(super) async fn networks(page: Page) -> Reply {
 
 pub(super) async fn detection(page: Page) -> Reply {
     let (source, state) = (super::detection_source(&page), page.query("state"));
-    let list = super::parts::list_where(&page, source.clone(), |one| {
-        state.is_empty() || one["state"] == state
+    let list = super::parts::list_where(&page, source.clone(), |one: &BehaviourCoverage| {
+        state.is_empty() || one.state.as_str() == state
     })
     .await?;
     let table = Table::new("Detection coverage")
@@ -43,19 +46,21 @@ pub(super) async fn detection(page: Page) -> Reply {
         .empty("No behaviour matches", "Detection starts with the first sensor.")
         .export(&source)
         .paged(&page, &list)
-        .rows(list.items(), |one| html! {
+        .rows(&list.data, |one| html! {
             td.name {
-                @if one["rule"].text().is_empty() { (one["behaviour"].text()) }
-                @else { a href=(page.link("/findings").with("rule", one["rule"].text())) { (one["behaviour"].text()) } }
+                @if one.rule.is_empty() { (one.behaviour) }
+                @else { a href=(page.link("/findings").with("rule", &one.rule)) { (one.behaviour) } }
             }
-            td { (ui::or_dash(one["tactic"].text())) }
-            td { (page.site_title(one["site"].text())) }
-            td { @for (state, label, tone) in DETECTION { @if one["state"] == state { (ui::badge(tone, label)) } } }
-            td { (ui::sentence(&page.prose(one["reason"].text()))) }
+            td { (ui::or_dash(&one.tactic)) }
+            td { (page.site_title(&one.site)) }
+            td { @for (state, label, tone) in DETECTION { @if one.state == state { (ui::badge(tone, label)) } } }
+            td { (ui::sentence(&page.prose(&one.reason))) }
         });
     let choice = Field::new("state", "State").value(state).placeholder("Any state");
-    let filters =
-        page.filters(&["state"], choice.select(DETECTION.map(|(state, label, _)| (state, label))));
+    let filters = page.filters(
+        &["state"],
+        choice.select(DETECTION.map(|(state, label, _)| (state.as_str(), label))),
+    );
     let lead = "A behaviour that is not watched raises no finding, even while it happens.";
     page.render(heading(&page, "Detection coverage", lead), html! { (filters) (table) })
 }

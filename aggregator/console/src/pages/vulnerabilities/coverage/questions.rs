@@ -2,10 +2,12 @@
 
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
+use wardmesh_model::inventory::questions::{QuestionKind, QuestionView};
 
 use crate::answers;
 use crate::pages::inventory::devices::look_alikes;
 use crate::pages::parts;
+use crate::pages::vulnerabilities::models::products;
 use crate::prelude::*;
 
 /// The questions on the Coverage page itself.
@@ -18,79 +20,78 @@ fn source(page: &Page) -> Link {
 }
 
 /// Names a question in links. Its ID changes with its subjects, and each node lists those of another time.
-fn topic(question: &Value) -> String {
-    let parts = ["site", "question", "proposed"].map(|member| question[member].text());
+fn topic(question: &QuestionView) -> String {
+    let parts = [question.site.text(), &question.question, &question.proposed];
     HEXLOWER.encode(&Sha256::digest(parts.join("\n"))[..6])
 }
 
-fn proposal(question: &Value) -> Option<&str> {
-    Some(question["proposed"].text()).filter(|answer| !answer.is_empty())
+fn proposal(question: &QuestionView) -> Option<&str> {
+    Some(question.proposed.as_str()).filter(|answer| !answer.is_empty())
 }
 
-fn has_subject(question: &Value, key: &str) -> bool {
-    question["subjects"].items().iter().any(|one| one["key"] == key)
+fn has_subject(question: &QuestionView, key: &str) -> bool {
+    question.subjects.iter().any(|one| one.key == key)
 }
 
 /// A large topic has several questions. The middle subject is the least likely to move to another.
-fn form_link(page: &Page, question: &Value) -> Link {
-    let subjects = &question["subjects"];
-    let middle = &subjects[subjects.items().len() / 2];
+fn form_link(page: &Page, question: &QuestionView) -> Link {
+    let middle = question.subjects.get(question.subjects.len() / 2);
     page.link("/coverage/questions")
-        .join(question["id"].text())
+        .join(&question.id)
         .with("topic", topic(question))
-        .with("near", middle["key"].text())
+        .with("near", middle.map_or("", |one| &one.key))
 }
 
 /// A model's products are chosen on a page of their own, which shows their flaws and has a search. Look-alikes have one too.
-fn link(page: &Page, question: &Value) -> Link {
-    match question["kind"].text() {
-        "look-alikes" => look_alikes::link(page, question),
-        "product" => {
-            let model = json!({"vendor": question["write"]["body"]["vendor"], "model": question["subjects"][0]["key"]});
-            crate::pages::vulnerabilities::models::products::link(page, &model)
+fn link(page: &Page, question: &QuestionView) -> Link {
+    match question.kind {
+        QuestionKind::LookAlikes => look_alikes::link(page, question),
+        QuestionKind::Product => {
+            let vendor = question.write.body["vendor"].as_str().unwrap_or_default();
+            products::link(page, vendor, question.subjects.first().map_or("", |one| &one.key))
         }
         _ => form_link(page, question),
     }
 }
 
-fn rows(page: &Page, table: Table, questions: &[Value]) -> Html {
+fn rows(page: &Page, table: Table, questions: &[QuestionView]) -> Html {
     table
         .columns(&["Question", "Affects", "Answer"])
         .empty("No open questions", "Questions come from traffic, and from models that resemble a product in the vulnerability feeds.")
         .rows(questions, |question| html! {
             td {
-                a href=(link(page, question)) { (question["question"].text()) }
-                small { (question["site"].as_str().map_or("All sites", |site| page.site_title(site))) ": " (question["subject"].text()) }
+                a href=(link(page, question)) { (question.question) }
+                small { (parts::scope(page, question.site.as_slice())) ": " (question.subject) }
             }
-            td { (ui::plural(question["devices"].number(), "device")) small { (question["medical_devices"].number()) " medical" } }
+            td { (ui::plural(question.devices, "device")) small { (question.medical_devices) " medical" } }
             td { @if let Some(answer) = proposal(question) { (answer) small { "Proposed" } } @else { span.muted { "No proposal" } } }
         })
 }
 
 pub(super) async fn card(page: &Page) -> Result<Html, Failure> {
-    let list = page.get(source(page).with("limit", FIRST)).await?;
-    let age = parts::computed(page, &list);
-    if list.items().is_empty() {
+    let list: List<QuestionView> = page.get(source(page).with("limit", FIRST)).await?;
+    let age = parts::computed(page, &list.meta);
+    if list.data.is_empty() {
         return Ok(html! { p.muted { "No open questions. " (age) } });
     }
     let all = html! { a href=(page.link("/coverage/questions")) { "All questions" } };
-    let table = rows(page, Table::new("Questions"), list.items());
+    let table = rows(page, Table::new("Questions"), &list.data);
     Ok(ui::card_with("Questions", all, html! { (table) (age) }))
 }
 
 pub(super) async fn list(page: Page) -> Reply {
-    let list = page.list(source(&page).with("kind", page.query("kind"))).await?;
+    let list: List<QuestionView> =
+        page.list(source(&page).with("kind", page.query("kind"))).await?;
     let heading = Heading::new("Questions").parent("Coverage", page.link("/coverage")).lead(LEAD);
-    let table = rows(&page, Table::new("Questions").paged(&page, &list), list.items());
-    page.render(heading, html! { (table) (parts::computed(&page, &list)) })
+    let table = rows(&page, Table::new("Questions").paged(&page, &list), &list.data);
+    page.render(heading, html! { (table) (parts::computed(&page, &list.meta)) })
 }
 
 /// The open questions that a link means. A topic with many subjects has several.
-async fn find(page: &Page, source: Link, id: &str) -> Result<Vec<Value>, Failure> {
-    let all = page.all(source).await?;
-    let is_meant =
-        |question: &&Value| question["id"] == id || topic(question) == page.query("topic");
-    Ok(all.items().iter().filter(is_meant).cloned().collect())
+async fn find(page: &Page, source: Link, id: &str) -> Result<Vec<QuestionView>, Failure> {
+    let mut all: Vec<QuestionView> = page.all(source).await?.data;
+    all.retain(|question| question.id == id || topic(question) == page.query("topic"));
+    Ok(all)
 }
 
 pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
@@ -99,28 +100,27 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
         // The link may come from a node with a newer list.
         found = find(&page, source(&page).without("max_age"), &id).await?;
     }
-    let same = found.iter().find(|one| one["id"] == id);
+    let same = found.iter().find(|one| one.id == id);
     let nearest = found.iter().find(|one| has_subject(one, page.query("near")));
     let Some(question) = same.or(nearest).or(found.first()) else {
         return page.done(page.link("/coverage/questions"), "That question is no longer open.");
     };
-    if question["kind"] == "look-alikes" {
+    if question.kind == QuestionKind::LookAlikes {
         return page.done(look_alikes::link(&page, question), "");
     }
-    let may_answer = page.may("POST", question["write"]["path"].text());
-    let subjects = Table::new("Subjects").columns(&["Subject", "Evidence"]).rows(question["subjects"].items(), |subject| html! {
+    let may_answer = page.may("POST", &question.write.path);
+    let subjects = Table::new("Subjects").columns(&["Subject", "Evidence"]).rows(&question.subjects, |subject| html! {
         td {
-            @if may_answer { (Field::new("subject", subject["name"].text()).value(subject["key"].text()).checkbox(true)) }
-            @else { (subject["name"].text()) }
+            @if may_answer { (Field::new("subject", &subject.name).value(&subject.key).checkbox(true)) }
+            @else { (subject.name) }
         }
         td {
-            (subject["evidence"].text())
-            @if let Some(device) = subject["device"].as_str() { small { a href=(Link::console("/devices").join(device)) { "Open the device" } } }
+            (subject.evidence)
+            @if let Some(device) = subject.device { small { a href=(Link::console("/devices").join(device)) { "Open the device" } } }
         }
     });
     let proposed = proposal(question);
-    let choices =
-        proposed.into_iter().chain(question["alternatives"].items().iter().map(Json::text));
+    let choices = proposed.into_iter().chain(question.alternatives.iter().map(String::as_str));
     let field = Field::new("answer", "Answer for the ticked subjects").required();
     let field = if proposed.is_some() { field } else { field.placeholder("Choose an answer") };
     let body = match may_answer {
@@ -136,13 +136,10 @@ pub(super) async fn show(page: Page, Path(id): Path<String>) -> Reply {
             html! { (subjects) p.muted { @if let Some(answer) = proposed { "Proposed: " (answer) ". " } "Your role cannot answer this." } }
         }
     };
-    let heading = Heading::new(question["question"].text())
+    let heading = Heading::new(&question.question)
         .parent("Questions", page.link("/coverage/questions"))
-        .lead(html! { "Until you answer: " (question["meanwhile"].text()) });
-    page.render(
-        heading,
-        ui::card(question["site"].as_str().map_or("All sites", |site| page.site_title(site)), body),
-    )
+        .lead(html! { "Until you answer: " (question.meanwhile) });
+    page.render(heading, ui::card(&parts::scope(&page, question.site.as_slice()), body))
 }
 
 /// Decides the ticked subjects that are still open, and none that joined the question since.
@@ -158,9 +155,9 @@ pub(super) async fn answer(page: Page, Path(id): Path<String>, form: Form) -> Re
         if chosen.is_empty() {
             continue;
         }
-        let bodies = answers::bodies(&question, &[form.get("answer")], &chosen);
-        let target =
-            question["write"]["path"].text().split('/').skip(1).fold(Link::api(""), Link::join);
+        let bodies =
+            answers::requests(&question.write, &question.subjects, &[form.get("answer")], &chosen);
+        let target = question.write.path.split('/').skip(1).fold(Link::api(""), Link::join);
         for body in bodies.map_err(|cause| Failure::invalid(ui::sentence(&cause)))? {
             page.send("POST", target.clone(), &body).await?;
         }
@@ -169,7 +166,7 @@ pub(super) async fn answer(page: Page, Path(id): Path<String>, form: Form) -> Re
     if answered == 0 {
         return Err(Failure::not_found(ui::sentence(answers::CHANGED)));
     }
-    let mut message = format!("Answered for {}.", ui::plural(answered as u64, "subject"));
+    let mut message = format!("Answered for {}.", ui::plural(answered, "subject"));
     if let left @ 1.. = ticked.len().saturating_sub(answered) {
         message += &format!(" Left out, as no longer in question: {left}.");
     }
@@ -186,7 +183,7 @@ mod tests {
             Vec::from_iter(prefixes.iter().map(|key| json!({ "key": key, "name": key })));
         let body = json!({ "site": site, "prefix": "", "zone": "" });
         let write = json!({ "path": "/networks", "body": body, "answer_at": "/zone", "subject_at": "/prefix" });
-        json!({ "id": id, "site": site, "question": "Which zone?", "proposed": "office", "subjects": subjects, "write": write })
+        json!({ "id": id, "kind": "zone", "site": site, "question": "Which zone?", "proposed": "office", "subjects": subjects, "write": write })
     }
 
     /// A link from an earlier list, and an API whose questions have changed since.

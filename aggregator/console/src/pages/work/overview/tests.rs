@@ -126,7 +126,10 @@ fn a_week_later() -> FakeApi {
 #[tokio::test]
 async fn a_change_compares_seen_devices_with_a_week_ago_and_opens_them() {
     let device = json!({ "name": MARKUP, "new": true, "risk": { "score": 64, "level": "high", "reasons": [{ "detail": "runs Windows 7" }] } });
-    let changes = json!([{ "id": "a", "change": "added", "device": device }, { "id": "b", "change": "removed" }]);
+    let changes = json!([
+        { "id": "dev_01JGZ8K3M5N7P9Q1R3S5T7V9W1", "change": "added", "device": device },
+        { "id": "dev_01JGZ8K3M5N7P9Q1R3S5T7V9W2", "change": "removed" },
+    ]);
     let api =
         a_week_later().on("GET /figures/changes?figure=high_risk", json!({ "data": changes }));
     let overview = api.get("/console").await;
@@ -135,7 +138,7 @@ async fn a_change_compares_seen_devices_with_a_week_ago_and_opens_them() {
     let week = api.get("/console?week=high_risk").await;
     week.assert_escaped();
     for text in [
-        "href=\"/console/devices/a\"",
+        "href=\"/console/devices/dev_01JGZ8K3M5N7P9Q1R3S5T7V9W1\"",
         "First seen this week",
         "Runs Windows 7",
         "A device that was deleted",

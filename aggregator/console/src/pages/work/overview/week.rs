@@ -1,5 +1,9 @@
 //! The overview's comparison with a week ago: the figures that changed, and the devices behind one of them.
 
+use wardmesh_common::id::DeviceId;
+use wardmesh_model::sets::Factor;
+use wardmesh_model::work::figures::{ChangedDevice, FigureChange, Movement};
+
 use crate::figures::{Figures, WEEK_AGO};
 use crate::prelude::*;
 
@@ -34,37 +38,43 @@ fn comparison(page: &Page, figures: &Figures) -> Html {
     }
 }
 
-fn device_row(page: &Page, change: &Value) -> Html {
-    let device = &change["device"];
-    let reason =
-        device["risk"]["reasons"].items().iter().find(|one| one["factor"] != "criticality");
-    let place = [device["location"].plain(), page.site_titles(&device["sites"])];
+fn device_row(page: &Page, change: &FigureChange) -> Html {
+    let device = change.device.as_ref();
     html! {
         td.nowrap {
-            @if change["change"] == "added" { "Added" } @else { "Removed" }
-            @if device["retired"].flag() { small { "Retired" } }
-            @else if device["new"].flag() { small { "First seen this week" } }
+            @match change.change { Movement::Added => "Added", Movement::Removed => "Removed" }
+            @if device.is_some_and(|device| device.retired) { small { "Retired" } }
+            @else if device.is_some_and(|device| device.new) { small { "First seen this week" } }
         }
-        @if device.is_null() {
-            td colspan="2" { "A device that was deleted, or is now at another site" }
+        @if let Some(device) = device {
+            (device_cells(page, change.id, device))
         } @else {
-            td.name {
-                a href=(page.link("/devices").join(change["id"].text())) { (device["name"].text()) }
-                small {
-                    (ui::label(device["class"].or("unidentified")))
-                    @for part in place.iter().filter(|part| !part.is_empty()) { " · " (part) }
-                }
-            }
-            td { (ui::risk(&device["risk"])) @if let Some(reason) = reason { small { (ui::risk_reason(reason)) } } }
+            td colspan="2" { "A device that was deleted, or is now at another site" }
         }
+    }
+}
+
+fn device_cells(page: &Page, id: DeviceId, device: &ChangedDevice) -> Html {
+    let reason = device.risk.reasons.iter().find(|one| one.factor != Factor::Criticality);
+    let sites = page.site_titles(&device.sites);
+    let place = [device.location.text(), &sites];
+    html! {
+        td.name {
+            a href=(page.link("/devices").join(id)) { (device.name) }
+            small {
+                (ui::label(device.class.or_text("unidentified")))
+                @for part in place.iter().filter(|part| !part.is_empty()) { " · " (part) }
+            }
+        }
+        td { (ui::risk(&device.risk)) @if let Some(reason) = reason { small { (ui::risk_reason(reason)) } } }
     }
 }
 
 async fn devices(page: &Page, key: &str) -> Result<Html, Failure> {
     let source = Link::api("/figures/changes").with("figure", key).with("site", page.site());
-    let changes = page.list(source).await?;
-    if let Some(reason) = changes.pointer("/meta/not_recorded") {
-        return Ok(ui::empty("The devices behind this change are not known", reason.text()));
+    let changes: List<FigureChange> = page.list(source).await?;
+    if let Some(reason) = &changes.meta.not_recorded {
+        return Ok(ui::empty("The devices behind this change are not known", reason));
     }
     Ok(Table::new("Devices added or removed")
         .columns(&["Change", "Device", "Risk now, and its main reason"])
@@ -73,12 +83,12 @@ async fn devices(page: &Page, key: &str) -> Result<Html, Failure> {
             "The figure counts the same devices as a week ago.",
         )
         .paged(page, &changes)
-        .rows(changes.items(), |change| device_row(page, change)))
+        .rows(&changes.data, |change| device_row(page, change)))
 }
 
 /// The devices are those of the figure `key`, if it counts any.
 pub(super) async fn cards(page: &Page, figures: &Figures, key: &str) -> Result<Html, Failure> {
-    let behind = match figures.get(key)["counts_devices"].flag() {
+    let behind = match figures.counts_devices(key) {
         true => ui::card(
             &format!("{}: added and removed", figures.title(key)),
             devices(page, key).await?,

@@ -1,41 +1,48 @@
 //! A device's identity, addresses and services.
 
+use wardmesh_common::net::Transport;
+use wardmesh_model::inventory::devices::{DeviceDetail, DeviceView};
+use wardmesh_model::sets::{Category, Criticality, Lifecycle, Use};
+
 use super::service_name;
+use crate::pages::inventory::address;
+use crate::pages::inventory::devices::yes_or_no;
+use crate::pages::vulnerabilities::models;
 use crate::prelude::*;
 
-pub(super) async fn tab(page: &Page, device: &Value) -> Result<Html, Failure> {
-    let connection = if device["seen"] == false {
-        equipment_list(device)
+pub(super) async fn tab(page: &Page, detail: &DeviceDetail) -> Result<Html, Failure> {
+    let connection = if detail.device.seen {
+        network(page, detail, sharing(page, detail).await?)
     } else {
-        network(page, device, sharing(page, device).await?)
+        equipment_list(&detail.device)
     };
     Ok(html! {
-        div.grid { (identity(page, device)) (connection) }
-        @if device["seen"] != false { (services(page, device)) }
+        div.grid { (identity(page, detail)) (connection) }
+        @if detail.device.seen { (services(page, detail)) }
     })
 }
 
-fn equipment_list(device: &Value) -> Html {
+fn equipment_list(device: &DeviceView) -> Html {
     let facts = html! {
         dl.facts {
-            (ui::fact("List", device["list"].text()))
-            (ui::fact("MAC address", device["macs"].plain()))
+            (ui::fact("List", device.list.text()))
+            (ui::fact("MAC address", device.macs.join(", ")))
         }
     };
     ui::card("Equipment list", facts)
 }
 
-fn services(page: &Page, device: &Value) -> Html {
+fn services(page: &Page, detail: &DeviceDetail) -> Html {
     let table = Table::new("Services")
         .columns(&["Service", "Role", "Peers", "Last seen"])
         .empty("No services observed", "");
-    let table = table.rows(device["services"].items().iter().filter(|one| matches!(one["transport"].text(), "tcp" | "udp") || one["outside"].flag()), |service| html! {
-        td { (service_name(service)) }
-        td { @if service["serves"].flag() { "Server" } @else { "Client" } }
-        td { @if service["outside"].flag() { (ui::badge(Tone::High, "External")) } @else { "Internal" } }
-        td { (ui::ago(page, &service["last_seen"])) }
+    let table = table.rows(detail.services.iter().filter(|one| matches!(one.transport, Transport::Tcp | Transport::Udp) || one.outside), |service| html! {
+        td { (service_name(&service.transport.to_string(), service.port, service.protocol.as_deref())) }
+        td { @if service.serves { "Server" } @else { "Client" } }
+        td { @if service.outside { (ui::badge(Tone::High, "External")) } @else { "Internal" } }
+        td { (ui::ago(page, service.last_seen)) }
     });
-    let extent = if device["services_dropped"].number() > 0 {
+    let extent = if detail.services_dropped > 0 {
         "The device used more services than are kept"
     } else {
         ""
@@ -43,81 +50,86 @@ fn services(page: &Page, device: &Value) -> Html {
     ui::card_with("Services", extent, table)
 }
 
-fn identity(page: &Page, device: &Value) -> Html {
-    let in_effect = &device["in_effect"];
+fn identity(page: &Page, detail: &DeviceDetail) -> Html {
+    let DeviceDetail { device, in_effect, .. } = detail;
+    let firmware_note = detail.firmware_note.as_deref().map(ui::sentence);
     let texts = [
-        "vendor",
-        "model",
-        "serial",
-        "asset_tag",
-        "firmware",
-        "os",
-        "owner",
-        "location",
-        "care_area",
+        ("vendor", device.vendor.text()),
+        ("model", device.model.text()),
+        ("serial", device.serial.text()),
+        ("asset_tag", device.asset_tag.text()),
+        ("firmware", firmware_note.as_deref().unwrap_or(device.firmware.text())),
+        ("os", device.os.text()),
+        ("owner", device.owner.text()),
+        ("location", device.location.text()),
+        ("care_area", device.care_area.text()),
     ];
-    let text = |name: &str| match (name, device["firmware_note"].as_str()) {
-        ("firmware", Some(note)) => ui::sentence(note),
-        _ => device[name].text().to_owned(),
-    };
+    let words = [
+        ("life_support", yes_or_no(in_effect.life_support)),
+        ("criticality", in_effect.criticality.map_or("", Criticality::as_str)),
+        ("state", in_effect.state.as_str()),
+    ];
     ui::card_with(
         "Identity",
-        html! { @if device["model"].is_string() { a href=(crate::pages::vulnerabilities::models::link(page, device)) { "About this model" } } },
+        html! { @if let Some(model) = &device.model { a href=(models::link(page, device.vendor.text(), model)) { "About this model" } } },
         html! {
             dl.facts {
-                (ui::fact("Class", ui::label(device["class"].or("unidentified"))))
-                (ui::fact("Category", ui::label(device["category"].text())))
-                @for name in texts { (ui::fact(&ui::label(name), text(name))) }
-                (ui::fact("Support ends", ui::date(&device["risk"]["support_ends"])))
-                @for name in ["life_support", "criticality", "state"] { (ui::fact(&ui::label(name), ui::label(&in_effect[name].plain()))) }
-                @if device["seen"] != false { (ui::fact("Approved", if device["lifecycle"] == "approved" { "Yes" } else { "No" })) }
+                (ui::fact("Class", ui::label(device.class.or_text("unidentified"))))
+                (ui::fact("Category", ui::label(device.category.map_or("", Category::as_str))))
+                @for (name, text) in texts { (ui::fact(&ui::label(name), text)) }
+                (ui::fact("Support ends", ui::date(detail.risk.support_ends.text())))
+                @for (name, word) in words { (ui::fact(&ui::label(name), ui::label(word))) }
+                @if device.seen { (ui::fact("Approved", if device.lifecycle == Lifecycle::Approved.as_str() { "Yes" } else { "No" })) }
             }
         },
     )
 }
 
 /// The use of a shared address, and the devices through which this one is reached.
-async fn sharing(page: &Page, device: &Value) -> Result<Html, Failure> {
-    let mut relays = Vec::new();
-    for id in device["via"].items() {
-        relays.push(page.get(Link::api("/devices").join(id.text())).await?);
+async fn sharing(page: &Page, detail: &DeviceDetail) -> Result<Html, Failure> {
+    let sharing = &detail.sharing;
+    let mut relays = Vec::<DeviceView>::new();
+    for id in &sharing.via {
+        relays.push(page.get(Link::api("/devices").join(id)).await?);
     }
     Ok(html! {
-        @if device["use"] != "single" {
+        @if sharing.kind != Use::Single {
             (ui::fact("Shared address", html! {
-                (ui::label(device["use"].text()))
-                @if device["use_suspected"].flag() { ", " a href=(page.link("/coverage/questions")) { "not confirmed" } }
+                (ui::label(sharing.kind.as_str()))
+                @if sharing.use_suspected { ", " a href=(page.link("/coverage/questions")) { "not confirmed" } }
             }))
         }
         @if !relays.is_empty() {
             (ui::fact("Reached through", html! {
-                @for relay in &relays { div { a href=(page.link("/devices").join(relay["id"].text())) { (relay["display_name"].text()) } } }
+                @for relay in &relays { div { a href=(page.link("/devices").join(&relay.id)) { (relay.display_name) } } }
             }))
         }
     })
 }
 
-fn network(page: &Page, device: &Value, sharing: Html) -> Html {
+fn network(page: &Page, detail: &DeviceDetail, sharing: Html) -> Html {
+    let device = &detail.device;
+    let vlans: Vec<_> = device.vlans.iter().map(u16::to_string).collect();
     let lists = [
-        ("IP address", "ips"),
-        ("MAC address", "macs"),
-        ("Host name", "hostnames"),
-        ("AE title", "ae_titles"),
-        ("VLAN", "vlans"),
+        ("IP address", &device.ips),
+        ("MAC address", &device.macs),
+        ("Host name", &device.hostnames),
+        ("AE title", &device.ae_titles),
+        ("VLAN", &vlans),
     ];
     ui::card(
         "Network",
         html! {
             dl.facts {
-                @for (label, name) in lists { (ui::fact(label, html! { @for one in device[name].items() { div { (crate::pages::inventory::address::link(page, &one.plain())) } } })) }
-                (ui::fact("Network", device["network_name"].or(device["network"].text())))
+                @for (label, values) in lists { (ui::fact(label, html! { @for one in values { div { (address::link(page, one)) } } })) }
+                (ui::fact("Network", detail.network_name.or_text(detail.network.text())))
                 (sharing)
-                (ui::fact("Zone", device["zone"].text()))
-                (ui::fact("First seen", ui::time(&device["first_seen"])))
+                (ui::fact("Zone", detail.zone.text()))
+                (ui::fact("First seen", ui::time(device.first_seen)))
                 (ui::fact("Last seen", html! {
-                    @for at in device["presence"].items() { div { (ui::ago(page, &at["last_seen"])) " at " (page.site_title(at["site"].text())) } }
+                    @for at in &detail.presence { div { (ui::ago(page, at.last_seen)) " at " (page.site_title(&at.site)) } }
                 }))
-                (ui::fact("Traffic", ui::bytes(device["bytes"].number())))
+                (ui::fact("Traffic", ui::bytes(device.bytes)))
             }
         },
     )

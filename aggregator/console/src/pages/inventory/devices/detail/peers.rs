@@ -4,6 +4,9 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use wardmesh_model::inventory::devices::DeviceView;
+use wardmesh_model::inventory::flows::{FlowDirection, FlowView, HostView};
+
 use super::service_name;
 use crate::pages::inventory::address;
 use crate::pages::period;
@@ -18,7 +21,7 @@ const PITCH: usize = 54;
 
 /// The traffic with one host in one direction.
 struct Peer<'a> {
-    host: &'a Value,
+    host: &'a HostView,
     is_inbound: bool,
     services: BTreeSet<String>,
     bytes: u64,
@@ -26,53 +29,60 @@ struct Peer<'a> {
 }
 
 impl Peer<'_> {
+    fn name(&self) -> &str {
+        self.host.name.or_text(&self.host.ip)
+    }
+
     fn services(&self) -> String {
         self.services.iter().map(String::as_str).collect::<Vec<_>>().join(", ")
     }
 
     fn kind(&self) -> String {
-        ui::label(if self.host["external"].flag() {
+        ui::label(if self.host.external {
             "external"
         } else {
-            self.host["class"].or("unidentified")
+            self.host.class.or_text("unidentified")
         })
     }
 }
 
 /// Sums flow totals by peer, the busiest first.
-fn peers(flows: &[Value]) -> Vec<Peer<'_>> {
+fn peers(flows: &[FlowView]) -> Vec<Peer<'_>> {
     let mut peers = BTreeMap::new();
     for flow in flows {
-        let (host, is_inbound) = (&flow["remote"], flow["direction"] == "inbound");
+        let (host, is_inbound) = (&flow.remote, flow.direction == FlowDirection::Inbound);
         let new =
             Peer { host, is_inbound, services: BTreeSet::new(), bytes: 0, is_answered: false };
-        let peer = peers.entry((host["id"].or(host["ip"].text()), is_inbound)).or_insert(new);
-        peer.services.insert(service_name(flow));
-        peer.bytes = peer.bytes.saturating_add(flow["bytes"].number());
-        peer.is_answered |= flow["answered"].flag();
+        let key = host.id.map_or_else(|| host.ip.clone(), |id| id.to_string());
+        let peer = peers.entry((key, is_inbound)).or_insert(new);
+        peer.services.insert(service_name(
+            flow.transport.text(),
+            flow.port,
+            flow.protocol.as_deref(),
+        ));
+        peer.bytes = peer.bytes.saturating_add(flow.bytes);
+        peer.is_answered |= flow.answered;
     }
     let mut peers: Vec<_> = peers.into_values().collect();
     peers.sort_by_key(|peer| Reverse(peer.bytes));
     peers
 }
 
-pub(super) async fn tab(page: &Page, device: &Value) -> Result<Html, Failure> {
+pub(super) async fn tab(page: &Page, device: &DeviceView) -> Result<Html, Failure> {
     // Whole days are read from the rollups alone, without the event archive.
-    let start = ui::timestamp(&device["last_seen"])
-        .unwrap_or_default()
-        .minus(Duration::from_secs(DAYS * 86_400));
+    let start = device.last_seen.unwrap_or_default().0.minus(Duration::from_secs(DAYS * 86_400));
     let date = format!("{:.10}", start.to_rfc3339_millis());
-    let source = Link::api("/flows").with("device", device["id"].text()).with("sort", "bytes");
+    let source = Link::api("/flows").with("device", &device.id).with("sort", "bytes");
     let source = period::apply(page, source, &format!("{date}T00:00:00Z"));
-    let flows = page.get(source.clone()).await?;
-    let peers = peers(flows.items());
+    let flows: List<FlowView> = page.get(source.clone()).await?;
+    let peers = peers(&flows.data);
     let table = Table::new("Peers")
         .columns(&["Peer", "Class", "Direction", "Services"])
         .numbers(&["Traffic"])
         .empty("No sensor saw a connection in this period", "")
         .export(&source)
         .rows(peers.iter().take(ROWS_MAX), |peer| html! {
-            td.name { (ui::device_link(peer.host)) @if peer.host["ip"] != ui::device_name(peer.host) { small { (address::link(page, peer.host["ip"].text())) } } }
+            td.name { (ui::device_link(peer.host.id, peer.name())) @if peer.host.ip != peer.name() { small { (address::link(page, &peer.host.ip)) } } }
             td { (peer.kind()) }
             td { @if peer.is_inbound { "Inbound" } @else { "Outbound" } @if !peer.is_answered { small { "Never answered" } } }
             td { (peer.services()) }
@@ -81,19 +91,19 @@ pub(super) async fn tab(page: &Page, device: &Value) -> Result<Html, Failure> {
     Ok(html! {
         div.row.apart {
             (page.filters(&period::NAMES, period::fields(page, "Its latest week")))
-            a.button href=(page.link("/segmentation/hosts").with("filter", format!("host.id:{} time:<7d", device["id"].text()))) { "Filter its connections" }
+            a.button href=(page.link("/segmentation/hosts").with("filter", format!("host.id:{} time:<7d", device.id))) { "Filter its connections" }
         }
         @if !peers.is_empty() { (ui::card("Busiest peers", graph(device, &peers))) }
-        @if peers.len() > ROWS_MAX || !flows["page"]["next"].is_null() {
+        @if peers.len() > ROWS_MAX || flows.page.next.is_some() {
             p.muted { "Only the busiest connections are listed. The export has all of them." }
         }
         (table)
-        (ui::without_data(page, &flows["meta"]["without_data"]))
+        (ui::without_data(page, &flows.meta.without_data))
     })
 }
 
 /// Clients on the left, servers on the right.
-fn graph(device: &Value, peers: &[Peer<'_>]) -> Html {
+fn graph(device: &DeviceView, peers: &[Peer<'_>]) -> Html {
     let sides = [true, false].map(|inbound| {
         peers.iter().filter(|peer| peer.is_inbound == inbound).take(NODES_MAX).collect::<Vec<_>>()
     });
@@ -109,7 +119,7 @@ fn graph(device: &Value, peers: &[Peer<'_>]) -> Html {
                     (branch(peer, middle + index * PITCH - (side.len() - 1) * PITCH / 2, middle))
                 }
             }
-            g.subject { (node((380, middle), 200, ui::device_name(device), &ui::label(device["class"].or("unidentified")))) }
+            g.subject { (node((380, middle), 200, &device.display_name, &ui::label(device.class.or_text("unidentified")))) }
         }
     }
 }
@@ -119,16 +129,11 @@ fn branch(peer: &Peer<'_>, y: usize, middle: usize) -> Html {
         true => (0, format!("M260 {y}C320 {y} 310 {middle} 368 {middle}h12")),
         false => (700, format!("M580 {middle}C640 {middle} 630 {y} 688 {y}h12")),
     };
-    let node = node(
-        (x, y),
-        260,
-        ui::device_name(peer.host),
-        &format!("{} · {}", peer.kind(), peer.services()),
-    );
+    let node = node((x, y), 260, peer.name(), &format!("{} · {}", peer.kind(), peer.services()));
     html! {
-        g.high[peer.host["external"].flag()] {
+        g.high[peer.host.external] {
             path.edge.unanswered[!peer.is_answered] d=(edge) marker-end="url(#arrow)" {}
-            @if let Some(id) = peer.host["id"].as_str() { a href=(Link::console("/devices").join(id).with("tab", "peers")) { (node) } }
+            @if let Some(id) = peer.host.id { a href=(Link::console("/devices").join(id).with("tab", "peers")) { (node) } }
             @else { (node) }
         }
     }

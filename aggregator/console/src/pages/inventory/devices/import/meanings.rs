@@ -1,5 +1,7 @@
 //! Asks what a list's unknown statuses and most frequent descriptions mean.
 
+use wardmesh_model::inventory::equipment_import::{ImportView, UsageView};
+
 use crate::pages::parts;
 use crate::prelude::*;
 
@@ -28,32 +30,32 @@ struct Topic<'a> {
     title: &'static str,
     /// The treatment of the rows whose text has no meaning.
     unanswered: &'static str,
-    texts: &'a [Value],
+    texts: &'a [UsageView],
     meanings: Vec<(String, String)>,
 }
 
 pub(super) async fn cards(
     page: &Page,
     form: &Form,
-    result: Option<&Value>,
+    result: Option<&ImportView>,
 ) -> Result<Html, Failure> {
-    let texts = |member| result.map_or(&[][..], |result: &Value| result[member].items());
     let statuses = Topic {
         parameter: "status",
         title: "Statuses",
         unanswered: "Unknown: stays in service",
-        texts: texts("statuses"),
+        texts: result.map_or_default(|result| result.statuses.as_slice()),
         meanings: STATUSES.map(|(value, label)| (value.to_owned(), label.to_owned())).into(),
     };
+    let described = result.map_or_default(|result| result.descriptions.as_slice());
     let mut classes = vec![("none".to_owned(), "None of these".to_owned())];
-    if !texts("descriptions").is_empty() {
+    if !described.is_empty() {
         classes.extend(parts::classes(page).await?);
     }
     let descriptions = Topic {
         parameter: "class",
         title: "Descriptions",
         unanswered: "No class yet",
-        texts: texts("descriptions"),
+        texts: described,
         meanings: classes,
     };
     Ok(html! { (statuses.card(form)) (descriptions.card(form)) })
@@ -62,15 +64,15 @@ pub(super) async fn cards(
 impl Topic<'_> {
     fn card(&self, form: &Form) -> Html {
         let chosen = form.all(self.parameter);
-        let is_about = |pair: &str, one: &Value| {
-            pair.rsplit_once('=').is_some_and(|(text, _)| one["text"] == text)
+        let is_about = |pair: &str, one: &UsageView| {
+            pair.rsplit_once('=').is_some_and(|(text, _)| one.text == text)
         };
         let table = Table::new(self.title).columns(&["In the file", "Means"]).numbers(&["Rows"]);
         let table = table.rows(self.texts, |one| {
             html! {
-                td { (one["text"].text()) }
+                td { (one.text) }
                 td { (self.choice(one, chosen.iter().copied().find(|pair| is_about(pair, one)))) }
-                td.num { (ui::number(one["rows"].number())) }
+                td.num { (ui::number(one.rows)) }
             }
         });
         html! {
@@ -82,9 +84,10 @@ impl Topic<'_> {
     }
 
     /// The empty option leaves the text as the list remembers it.
-    fn choice(&self, one: &Value, chosen: Option<&str>) -> Html {
-        let text = one["text"].text();
-        let remembered = self.meanings.iter().find(|(value, _)| one["meaning"] == **value);
+    fn choice(&self, one: &UsageView, chosen: Option<&str>) -> Html {
+        let text = &one.text;
+        let remembered =
+            self.meanings.iter().find(|(value, _)| one.meaning.as_ref() == Some(value));
         html! {
             select name=(self.parameter) aria-label={ "Meaning of " (text) } {
                 option value="" {

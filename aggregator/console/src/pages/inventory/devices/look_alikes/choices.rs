@@ -1,6 +1,9 @@
 //! The answers to choose from: a question's offers, or the results of a search.
 
-use super::{key, link};
+use wardmesh_model::inventory::devices::list::DeviceCount;
+use wardmesh_model::inventory::questions::{GroupView, LookAlikeOffer};
+
+use super::{Question, key, link};
 use crate::pages::parts;
 use crate::pages::vulnerabilities::models;
 use crate::prelude::*;
@@ -24,23 +27,34 @@ impl Choice {
         Self { class: class.to_owned(), note: "Names only the class".to_owned(), ..Self::default() }
     }
 
-    /// From anything that has `class`, `vendor` and `model`.
-    fn of_product(one: &Value, note: String) -> Self {
-        let [class, vendor, model] =
-            ["class", "vendor", "model"].map(|member| one[member].text().to_owned());
-        Self { class, vendor, model, note, is_proposed: false }
+    /// `None` for devices without a class or a model.
+    fn of_count(row: &DeviceCount) -> Option<Self> {
+        let attribute = |name| models::attribute(row, name).map(str::to_owned);
+        Some(Self {
+            class: attribute("class")?,
+            vendor: attribute("vendor").unwrap_or_default(),
+            model: attribute("model")?,
+            note: format!("{} in the inventory", ui::number(row.count)),
+            is_proposed: false,
+        })
     }
 
-    fn of_offer(offer: &Value) -> Self {
-        let listed = match offer["listed"].number() {
+    fn of_offer(offer: &LookAlikeOffer) -> Self {
+        let listed = match offer.listed {
             0 => String::new(),
             count => format!("{} in equipment lists · ", ui::number(count)),
         };
-        let note = match offer["joined"].number() {
+        let note = match offer.joined {
             0 => format!("{listed}none known to be in this group"),
             count => format!("{listed}{} known to be in this group", ui::number(count)),
         };
-        Self { is_proposed: offer["is_proposed"].flag(), ..Self::of_product(offer, note) }
+        Self {
+            class: offer.class.clone(),
+            vendor: offer.vendor.text().to_owned(),
+            model: offer.model.text().to_owned(),
+            note,
+            is_proposed: offer.is_proposed,
+        }
     }
 
     fn product(&self) -> String {
@@ -60,9 +74,8 @@ impl Choice {
 }
 
 /// The offers. The first one's class follows it alone, because siblings of one maker share a service.
-fn offered(question: &Value) -> Vec<Choice> {
-    let mut choices =
-        Vec::from_iter(question["group"]["offers"].items().iter().map(Choice::of_offer));
+fn offered(group: &GroupView) -> Vec<Choice> {
+    let mut choices = Vec::from_iter(group.offers.iter().map(Choice::of_offer));
     if let Some(class) = choices.first().map(|first| first.class.clone())
         && !choices.iter().any(|one| one.class == class && one.product().is_empty())
     {
@@ -76,14 +89,7 @@ async fn found(page: &Page, text: &str) -> Result<Vec<Choice>, Failure> {
     let source = models::source(page, text).without("site").and("by", "class");
     let (classes, counts) = futures::try_join!(parts::classes(page), page.all(source))?;
     let classes = classes.iter().map(|(class, _)| Choice::of_class(class));
-    let has_product =
-        |row: &&Value| row["values"]["class"].is_string() && row["values"]["model"].is_string();
-    let products = counts.items().iter().filter(has_product).map(|row| {
-        Choice::of_product(
-            &row["values"],
-            format!("{} in the inventory", ui::number(row["count"].number())),
-        )
-    });
+    let products = counts.data.iter().filter_map(Choice::of_count);
     let text = text.to_lowercase();
     let matches = |choice: &Choice| {
         let own = format!("{} {} {}", choice.class, ui::label(&choice.class), choice.product())
@@ -93,9 +99,9 @@ async fn found(page: &Page, text: &str) -> Result<Vec<Choice>, Failure> {
     Ok(classes.chain(products).filter(matches).collect())
 }
 
-pub(super) async fn fields(page: &Page, question: &Value) -> Result<Html, Failure> {
+pub(super) async fn fields(page: &Page, question: Question<'_>) -> Result<Html, Failure> {
     let text = page.query("q");
-    let all = if text.is_empty() { offered(question) } else { found(page, text).await? };
+    let all = if text.is_empty() { offered(question.group) } else { found(page, text).await? };
     let (shown, others) = all.split_at(all.len().min(CHOICES_MAX));
     let digit = shown.len() + 1;
     Ok(html! { fieldset.picks {
@@ -107,9 +113,9 @@ pub(super) async fn fields(page: &Page, question: &Value) -> Result<Html, Failur
                 aria-label="Search classes, vendors and models" placeholder="Search classes, vendors and models…";
         }
         @if !others.is_empty() || !text.is_empty() { p { small {
-            @if !others.is_empty() { (ui::number(others.len() as u64)) " more: narrow the search. " }
+            @if !others.is_empty() { (ui::number(others.len())) " more: narrow the search. " }
             @if shown.is_empty() { "No class or model matches. For a new model, search for its class, such as pump. " }
-            @if !text.is_empty() { a href=(link(page, question)) { "Clear the search" } }
+            @if !text.is_empty() { a href=(link(page, question.view)) { "Clear the search" } }
         } } }
         @if !text.is_empty() && shown.iter().any(|choice| choice.product().is_empty()) { div.fields {
             (Field::new("vendor", "Vendor, with a class alone").placeholder("Optional").text())
@@ -125,10 +131,11 @@ pub(super) fn chosen(form: &Form) -> Result<Value, Failure> {
         return Err(Failure::invalid("Choose a class or a model, or search for one."));
     };
     let mut answer = parts::filled(form, &["vendor", "model"]);
-    let product = ["vendor", "model"].map(|member| (member, choice[member].text()));
+    let product =
+        ["vendor", "model"].map(|member| (member, choice[member].as_str().unwrap_or_default()));
     let product: Value = product.into_iter().filter(|(_, text)| !text.is_empty()).collect();
-    if product.members().next().is_some() {
-        if answer.members().next().is_some() {
+    if product != json!({}) {
+        if answer != json!({}) {
             return Err(Failure::invalid(
                 "The choice already names a product. Clear the vendor and model, or choose a class alone.",
             ));

@@ -1,5 +1,9 @@
 //! The facts for an answer: a group's servers, its places and three devices to check.
 
+use wardmesh_model::lists::{ListPage, ListRow, ListSummary};
+
+use super::Question;
+use crate::pages::lists;
 use crate::prelude::*;
 
 /// The servers and subnets that are named. A link counts the others.
@@ -9,35 +13,32 @@ const UNIT_COLUMNS: &str = "name,mac,access_point,switch,port,care_area,site,see
 
 pub(super) struct Evidence<'a> {
     page: &'a Page,
-    question: &'a Value,
+    question: Question<'a>,
     peers: Grouped,
     subnets: Grouped,
     /// The sample units, as rows of the device list.
-    units: Value,
+    units: ListPage,
 }
 
 /// A grouped list, and its page in the console.
 struct Grouped {
     link: Link,
-    answer: Value,
+    summary: ListSummary,
 }
 
 impl Grouped {
     async fn read(page: &Page, list: &str, link: Link) -> Result<Self, Failure> {
         let source = Link::api("/lists").join(list).with("query", link.query());
-        let answer = page.optional(source.with("limit", 1).with("max_age", "1h")).await?;
-        Ok(Self { link, answer })
-    }
-
-    fn groups(&self) -> &[Value] {
-        self.answer["summary"]["groups"].items()
+        let answer: Option<ListPage> =
+            page.optional(source.with("limit", 1).with("max_age", "1h")).await?;
+        Ok(Self { link, summary: answer.map_or_default(|answer| answer.summary) })
     }
 
     fn largest(&self) -> Html {
-        let others = self.answer["summary"]["group_count"].number().saturating_sub(NAMED as u64);
+        let others = self.summary.group_count.saturating_sub(NAMED);
         html! {
-            @for (index, group) in self.groups().iter().take(NAMED).enumerate() { p {
-                b { (group["words"][0].or("Unknown")) } " (" (ui::number(group["count"].number())) ")"
+            @for (index, group) in self.summary.groups.iter().take(NAMED).enumerate() { p {
+                b { (group.words.first().map_or("", String::as_str).or_text("Unknown")) } " (" (ui::number(group.count)) ")"
                 @if index + 1 == NAMED && others > 0 { ", " a.nowrap href=(self.link) { (ui::number(others)) " more" } }
             } }
         }
@@ -54,8 +55,7 @@ struct Service<'a> {
 }
 
 impl<'a> Service<'a> {
-    fn of(question: &'a Value) -> Self {
-        let text = question["group"]["service"].text();
+    fn of(text: &'a str) -> Self {
         let served = text.strip_prefix("serves ");
         let (transport, rest) = served.unwrap_or(text).split_once('/').unwrap_or_default();
         let (port, server) = rest.split_once(' ').unwrap_or((rest, ""));
@@ -69,11 +69,11 @@ fn quoted(value: &str) -> String {
 }
 
 /// The group's connections on its service, by their other end.
-fn connections(page: &Page, question: &Value) -> Link {
-    let Service { is_served, transport, port, .. } = Service::of(question);
+fn connections(page: &Page, question: Question<'_>) -> Link {
+    let Service { is_served, transport, port, .. } = Service::of(&question.group.service);
     let (own, other) = if is_served { ("server", "client") } else { ("client", "server") };
-    let service = quoted(question["group"]["service"].text());
-    let makers = question["subjects"].items().iter().map(|one| quoted(one["key"].text()));
+    let service = quoted(&question.group.service);
+    let makers = question.view.subjects.iter().map(|one| quoted(&one.key));
     let makers = Vec::from_iter(makers).join(",");
     let filter = format!(
         "{own}.looks_like:{service} {own}.mac_vendor:{makers} transport:{transport} port:{port}"
@@ -82,9 +82,9 @@ fn connections(page: &Page, question: &Value) -> Link {
 }
 
 impl<'a> Evidence<'a> {
-    pub(super) async fn read(page: &'a Page, question: &'a Value) -> Result<Self, Failure> {
-        let members = page.link("/devices").with("filter", question["group"]["filter"].text());
-        let ids = Vec::from_iter(question["samples"].items().iter().map(Json::text)).join(",");
+    pub(super) async fn read(page: &'a Page, question: Question<'a>) -> Result<Self, Failure> {
+        let members = page.link("/devices").with("filter", &question.group.filter);
+        let ids = question.view.samples.join(",");
         let samples = Link::console("/devices")
             .with("filter", format!("id:{ids}"))
             .with("columns", UNIT_COLUMNS);
@@ -97,17 +97,17 @@ impl<'a> Evidence<'a> {
     }
 
     pub(super) fn summary(&self) -> Html {
-        let group = &self.question["group"];
-        let service = Service::of(self.question);
-        let computers = group["left_out"]["computers"].number();
-        let strangers = group["left_out"]["other_registrants"].number();
+        let group = self.question.group;
+        let service = Service::of(&group.service);
+        let computers = group.left_out.computers;
+        let strangers = group.left_out.other_registrants;
         html! { dl.trio {
             div {
                 dt { @if service.is_served { "Their clients" } @else { "Their servers" } }
                 dd {
                     // Connections do not tell the servers on one web port apart by name.
                     @if !service.server.is_empty() { p { b { (service.server) } } p { a href=(self.peers.link) { "Connections on this port" } } }
-                    @else if self.peers.groups().is_empty() { span.muted { "None in the last 24 hours" } }
+                    @else if self.peers.summary.groups.is_empty() { span.muted { "None in the last 24 hours" } }
                     @else { (self.peers.largest()) }
                 }
             }
@@ -121,16 +121,16 @@ impl<'a> Evidence<'a> {
     }
 
     fn sites(&self) -> String {
-        self.page.site_titles(&self.question["group"]["sites"])
+        self.page.site_titles(&self.question.group.sites)
     }
 
     /// Each registrant with its sample units, and a checkbox for a visitor who may answer.
     pub(super) fn units(&self, may_answer: bool) -> Html {
         let page = self.page;
         let mut rows = Vec::new();
-        for registrant in self.question["group"]["registrants"].items() {
-            let is_own = |unit: &&Value| registrant["samples"].items().contains(&unit["id"]);
-            let mut units = self.units.items().iter().filter(is_own);
+        for registrant in &self.question.group.registrants {
+            let is_own = |unit: &&ListRow| registrant.samples.contains(&unit.id);
+            let mut units = self.units.data.iter().filter(is_own);
             rows.push((Some(registrant), units.next()));
             rows.extend(units.map(|unit| (None, Some(unit))));
         }
@@ -144,8 +144,8 @@ impl<'a> Evidence<'a> {
         ]);
         let table = table.rows(rows, |(registrant, unit)| html! {
             @if let Some(registrant) = registrant {
-                @let name = registrant["name"].text();
-                @let devices = registrant["devices"].number();
+                @let name = registrant.name.as_str();
+                @let devices = registrant.devices;
                 td.name data-devices=(devices) {
                     @if may_answer { (Field::new("registrant", name).value(name).checkbox(unticked.pairs().all(|(_, one)| one != name))) } @else { (name) }
                 }
@@ -160,14 +160,15 @@ impl<'a> Evidence<'a> {
     }
 }
 
-fn unit_cells(page: &Page, unit: &Value) -> Html {
-    let cell = |name: &str| unit["cells"][name].plain();
+fn unit_cells(page: &Page, unit: &ListRow) -> Html {
+    let cell = |name: &str| unit.cells.get(name).map_or_default(|words| words.join(", "));
+    let seen = lists::first_value(unit, "seen").parse().ok();
     let port = format!("{} {}", cell("switch"), cell("port")).trim().to_owned();
     let first = |texts: [String; 2]| texts.into_iter().find(|text| !text.is_empty());
     let places = [first([cell("access_point"), port]), first([cell("care_area"), cell("site")])];
     html! {
-        td { a href=(page.link("/devices").join(unit["id"].text())) { (cell("name")) } }
+        td { a href=(page.link("/devices").join(&unit.id)) { (cell("name")) } }
         td.mono { (ui::or_dash(cell("mac"))) }
-        td { @for place in places.iter().flatten() { (place) ", " } (ui::ago(page, &unit["values"]["seen"][0])) }
+        td { @for place in places.iter().flatten() { (place) ", " } (ui::ago(page, seen.map(Time))) }
     }
 }
