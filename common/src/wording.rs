@@ -2,10 +2,6 @@
 
 use crate::rule::RuleName;
 
-/// The prefix of a policy simulation's warnings about what may be blocked in future. The warnings
-/// are stored with this prefix, so it must not change.
-pub const FORECAST_MARK: &str = "Forecast: ";
-
 /// The advice for an imported table that lacks a required column heading. The console replaces it
 /// with a reference to its own form.
 pub const COLUMN_ADVICE: &str = "use --column FIELD=HEADING";

@@ -9,6 +9,7 @@ use maud::{ToHtml, html};
 use serde::Deserialize;
 use wardmesh_common::wording::LOCAL_READ_HINT;
 use wardmesh_model::envelope::Fault;
+use wardmesh_model::tables::MissingColumn;
 
 use crate::text::Text;
 use crate::ui;
@@ -24,6 +25,7 @@ pub(crate) struct Failure {
     pub(crate) code: String,
     pub(crate) detail: String,
     hints: Vec<String>,
+    pub(crate) missing_column: Option<Box<MissingColumn>>,
 }
 
 /// The members of an RFC 9457 problem that a page shows. A refusal may have no body at all.
@@ -35,11 +37,18 @@ pub(crate) struct Problem {
     errors: Vec<Fault>,
     hint: Option<String>,
     request_id: Option<String>,
+    missing_column: Option<Box<MissingColumn>>,
 }
 
 impl Failure {
     pub(crate) fn new(status: StatusCode, detail: impl Into<String>) -> Self {
-        Self { status, code: String::new(), detail: detail.into(), hints: Vec::new() }
+        Self {
+            status,
+            code: String::new(),
+            detail: detail.into(),
+            hints: Vec::new(),
+            missing_column: None,
+        }
     }
 
     pub(crate) fn invalid(detail: impl Into<String>) -> Self {
@@ -68,7 +77,7 @@ impl Failure {
             Some(member) => detail.replace(&format!("'/{member}'"), &ui::label(member)),
             None => detail.to_owned(),
         };
-        Self { status, code: problem.code, detail, hints }
+        Self { status, code: problem.code, detail, hints, missing_column: problem.missing_column }
     }
 
     /// Whether the node has no leader, or did not catch up with it in time.

@@ -1,6 +1,7 @@
 //! The headline figures of `/figures`, as the overview, the report and its mail show them.
 
 use std::time::Duration;
+
 use wardmesh_model::system::sites::{SiteHealth, SiteView};
 use wardmesh_model::work::figures::{FigureDay, FigureValues, FigureView};
 

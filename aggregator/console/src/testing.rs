@@ -62,9 +62,13 @@ impl FakeApi {
         self
     }
 
-    pub(crate) fn failing(mut self, request: &str, status: u16, detail: &str) -> Self {
+    pub(crate) fn failing(self, request: &str, status: u16, detail: &str) -> Self {
         let hint = (status == 503).then_some(wardmesh_common::wording::LOCAL_READ_HINT);
-        self.answers.push((request.to_owned(), status, json!({ "detail": detail, "hint": hint })));
+        self.refusing(request, status, json!({ "detail": detail, "hint": hint }))
+    }
+
+    pub(crate) fn refusing(mut self, request: &str, status: u16, problem: Value) -> Self {
+        self.answers.push((request.to_owned(), status, problem));
         self
     }
 

@@ -8,6 +8,10 @@ use wardmesh_common::wording::COLUMN_ADVICE;
 use crate::rows::rows;
 use crate::{Faults, plain};
 
+/// The headings that a refusal offers to choose from, and the longest of them.
+const OFFERED_MAX: usize = 500;
+const HEADING_BYTES_MAX: usize = 1_000;
+
 /// Rows that are searched for the header.
 const TITLE_ROWS_MAX: usize = 50;
 
@@ -116,14 +120,21 @@ impl Header {
                 all.filter(|field| names.contains(field)).collect::<Vec<_>>().join("' or '")
             }
         };
-        let found =
-            header.headings.iter().map(|one| one.text.as_str()).collect::<Vec<_>>().join(", ");
-        Err(Faults::at(
-            header.line,
-            format!(
-                "no header row has a column '{wanted:.80}': rename one or {COLUMN_ADVICE} (found: {found:.1000})"
-            ),
-        ))
+        Err(header.lacking(&format!(
+            "no header row has a column '{wanted:.80}': rename one or {COLUMN_ADVICE}"
+        )))
+    }
+
+    /// The refusal of a file that lacks a column, with the headings that it has.
+    pub(crate) fn lacking(&self, fault: &str) -> Faults {
+        let all = Vec::from_iter(self.headings.iter().map(|one| one.text.as_str()));
+        let text = format!("{fault} (found: {:.1000})", all.join(", "));
+        // A file that is no table may have one long line in place of its header.
+        let headings = all
+            .into_iter()
+            .filter(|one| (1..=HEADING_BYTES_MAX).contains(&one.len()))
+            .take(OFFERED_MAX);
+        Faults { headings: headings.map(str::to_owned).collect(), ..Faults::at(self.line, text) }
     }
 
     /// Names a chosen column after its field. Returns whether the header has it.

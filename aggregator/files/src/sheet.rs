@@ -27,11 +27,21 @@ const SAMPLE_ROWS: usize = 1_000;
 
 /// Messages about lines of a file, counted from 1. Line 0 is the whole file.
 #[derive(Debug, Default, thiserror::Error)]
-pub struct Faults(pub Vec<(usize, String)>);
+pub struct Faults {
+    pub lines: Vec<(usize, String)>,
+    /// If a column is lacking, the headings that the file has.
+    pub headings: Vec<String>,
+    /// The field whose remembered column is lacking.
+    pub missing_field: Option<String>,
+}
 
 impl Faults {
     pub fn at(line: usize, text: impl Into<String>) -> Self {
-        Self(vec![(line, text.into())])
+        Self::of_lines(vec![(line, text.into())])
+    }
+
+    pub fn of_lines(lines: Vec<(usize, String)>) -> Self {
+        Self { lines, ..Self::default() }
     }
 
     pub fn of_file(text: impl Into<String>) -> Self {
@@ -47,14 +57,14 @@ impl From<FileError> for Faults {
 
 impl fmt::Display for Faults {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (line, fault) in self.0.iter().take(FAULTS_SHOWN) {
+        for (line, fault) in self.lines.iter().take(FAULTS_SHOWN) {
             if *line > 0 {
                 write!(f, "line {line}: ")?;
             }
             writeln!(f, "{}", fault.replace('\n', " "))?;
         }
-        if self.0.len() > FAULTS_SHOWN {
-            writeln!(f, "{} more lines are invalid", self.0.len() - FAULTS_SHOWN)?;
+        if self.lines.len() > FAULTS_SHOWN {
+            writeln!(f, "{} more lines are invalid", self.lines.len() - FAULTS_SHOWN)?;
         }
         f.write_str("nothing was imported")
     }
@@ -148,14 +158,10 @@ impl Sheet {
 
     /// The refusal of a file that lacks a column which earlier ones had. Reading on would remove its values.
     pub fn lacks(&self, column: &str, field: &str) -> Faults {
-        let found = Vec::from_iter(self.header.headings.iter().map(|one| one.text.as_str()));
-        Faults::at(
-            self.header.line,
-            format!(
-                "the column {column} for {field} is missing: {COLUMN_ADVICE}, or leave the field out {SKIP_ADVICE} (found: {:.1000})",
-                found.join(", ")
-            ),
-        )
+        let fault = format!(
+            "the column {column} for {field} is missing: {COLUMN_ADVICE}, or leave the field out {SKIP_ADVICE}"
+        );
+        Faults { missing_field: Some(field.to_owned()), ..self.header.lacking(&fault) }
     }
 
     /// Applies the remembered columns, and remarks on them.
@@ -387,7 +393,7 @@ impl Sheet {
     pub fn each(&self, mut read: impl FnMut(&Row) -> Result<(), String>) -> Result<(), Faults> {
         let fault =
             |row: Row| Some((row.line, self.check_width(&row).and_then(|()| read(&row)).err()?));
-        let faults = Faults(self.rows().filter_map(fault).collect());
-        if faults.0.is_empty() { Ok(()) } else { Err(faults) }
+        let faults = Faults::of_lines(self.rows().filter_map(fault).collect());
+        if faults.lines.is_empty() { Ok(()) } else { Err(faults) }
     }
 }

@@ -23,3 +23,12 @@ pub struct TableColumn {
     /// Heading in the file.
     pub heading: String,
 }
+
+/// What helps to name a column that a table lacks.
+#[derive(Clone, Debug, Default, Deserialize, Serialize, ToSchema)]
+pub struct MissingColumn {
+    /// The headings that the table has, up to 500.
+    pub headings: Vec<String>,
+    /// The field for which an earlier file had a column. Null if no column identifies the rows.
+    pub field: Option<String>,
+}

@@ -5,6 +5,7 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use wardmesh_model::envelope::Fault;
+use wardmesh_model::tables::MissingColumn;
 
 /// The class of an [`Error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,6 +52,7 @@ pub struct Error<K = ErrorKind> {
     pub revision: Option<u64>,
     /// Whether the request needs a newer apply version.
     pub needs_upgrade: bool,
+    pub missing_column: Option<Box<MissingColumn>>,
 }
 
 impl<K> Error<K> {
@@ -63,13 +65,16 @@ impl<K> Error<K> {
             retry_after: None,
             revision: None,
             needs_upgrade: false,
+            missing_column: None,
         }
     }
 
     /// The same failure as another kind.
     pub fn with_kind<L>(self, kind: L) -> Error<L> {
-        let Self { detail, hint, faults, retry_after, revision, needs_upgrade, .. } = self;
-        Error { kind, detail, hint, faults, retry_after, revision, needs_upgrade }
+        let Self {
+            detail, hint, faults, retry_after, revision, needs_upgrade, missing_column, ..
+        } = self;
+        Error { kind, detail, hint, faults, retry_after, revision, needs_upgrade, missing_column }
     }
 
     pub fn hint(mut self, hint: impl Into<Cow<'static, str>>) -> Self {

@@ -57,7 +57,9 @@ pub fn diff(old: &Draft, new: &Draft) -> (Vec<String>, Vec<String>) {
 /// Warns of the changes that a proposal makes to an existing policy, because they may undo manual edits.
 pub fn warn_of_changes(old: &Draft, new: &mut Draft) {
     let facts = |draft: &Draft| -> BTreeSet<String> {
-        lines(draft).into_iter().filter(|line| !line.starts_with("infer ")).collect()
+        let mut stated = draft.clone();
+        stated.definition.infer.clear();
+        lines(&stated).into_iter().collect()
     };
     let (before, after) = (facts(old), facts(&*new));
     for (change, these, others) in [("Removed", &before, &after), ("Added", &after, &before)] {

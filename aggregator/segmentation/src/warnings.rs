@@ -1,12 +1,14 @@
 //! The warnings about a policy's rules, as values with their hosts. A simulation stores their sentences.
 
 use wardmesh_common::id::SiteId;
-use wardmesh_common::wording::FORECAST_MARK;
 use wardmesh_domain::state::resources::segmentation::Prefix;
 use wardmesh_inventory::services::needs::ClassNeed;
 
 use crate::needs::Need;
 use crate::{sample, sample_of};
+
+/// Precedes a warning about what may be blocked in future. This is a stored format.
+const FORECAST_MARK: &str = "Forecast: ";
 
 /// Follows [`FORECAST_MARK`] in the sentence of an open need, and precedes its name. This is a stored format.
 const OPEN_NEED: &str = "Open need ";
@@ -147,11 +149,16 @@ impl Warning {
         if sentence.starts_with(SHORT_HISTORY) {
             return Sentence::ShortHistory;
         }
-        let Some(text) = sentence.strip_prefix(FORECAST_MARK) else { return Sentence::Other };
+        let Some(text) = Self::forecast(sentence) else { return Sentence::Other };
         match text.strip_prefix(OPEN_NEED).and_then(|rest| rest.split_once(": ")) {
             Some((name, question)) => Sentence::OpenNeed { name, question },
             None => Sentence::Forecast,
         }
+    }
+
+    /// The [`Self::text`] of a stored sentence, if it is about what may be blocked in future.
+    pub fn forecast(sentence: &str) -> Option<&str> {
+        sentence.strip_prefix(FORECAST_MARK)
     }
 
     pub fn text(&self, site: &SiteId) -> String {

@@ -82,6 +82,10 @@ fn a_list_remembers_its_headings_until_it_is_deleted() {
         text(&refusal["detail"]).contains("(found: Nazwa, Wytwórca, Typ, Nr fabryczny, Stan)"),
         "{refusal}"
     );
+    assert_eq!(
+        refusal["missing_column"],
+        json!({"headings": ["Nazwa", "Wytwórca", "Typ", "Nr fabryczny", "Stan"], "field": null})
+    );
 
     let mapping = "column=serial%3DNr+fabryczny&column=model%3DTyp&column=nomenclature%3DNazwa&column=status%3DStan\
         &status=Skasowany%3Dretired&class=Pompa+infuzyjna%3Dinfusion-pump&class=W%C3%B3zek%3Dnone";

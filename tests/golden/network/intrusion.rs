@@ -209,6 +209,12 @@ fn an_intrusion_across_two_sites_is_one_incident_that_opens_before_a_medical_dev
     let shown =
         cluster.list(&format!("findings?rule=incident&device={}", server["id"].as_str().unwrap()));
     assert_eq!(shown[0]["involvement"], "answered");
+    assert_eq!(shown[0]["alarm"], json!({"rank": 5, "disconnect": false}));
+    let advice = shown[0]["advice"].as_array().unwrap();
+    let intruder = advice.iter().find(|one| one["disconnect"] == true).unwrap();
+    let intruder = intruder["host"]["device"].as_str().unwrap();
+    let own = cluster.list(&format!("findings?rule=incident&device={intruder}"));
+    assert_eq!(own[0]["alarm"]["disconnect"], true);
 
     let ids = |cluster: &Cluster| {
         Vec::from_iter(cluster.list("findings?limit=1000").iter().map(|one| one["id"].clone()))

@@ -166,7 +166,10 @@ fn a_week_of_pump_reports_gives_the_true_minutes() {
         "{impact}"
     );
     assert_eq!(impact["quietest"][0]["usually_in_use"], 0.0);
-    assert_eq!(cluster.get("impact?of=SN1")["medical_devices"], 0, "no other pump depends on it");
+    let pump = cluster.get("impact?of=SN1");
+    assert_eq!(pump["medical_devices"], 0, "no other pump depends on it");
+    assert_eq!(cluster.get("devices/SN1")["patient_care"], "medical");
+    assert_eq!(impact["dependents"], "life-support");
     assert_eq!(events["quietest"], json!([]), "it was observed only while it infused");
     cluster.upload(
         "networks/ports/import",

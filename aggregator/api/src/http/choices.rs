@@ -3,6 +3,7 @@
 use wardmesh_connectors::sinks::settings::formats;
 use wardmesh_domain::state::detection::sinks::SinkType;
 use wardmesh_model::choices;
+use wardmesh_model::envelope::Consistency;
 use wardmesh_model::inventory::devices::reconciliation::Discrepancy;
 use wardmesh_model::system::sensors::SensorState;
 use wardmesh_model::work::items::WorkStatus;
@@ -10,7 +11,6 @@ use wardmesh_query::inventory::device_search::Attribute;
 use wardmesh_vulnerabilities::exposures::Standing;
 
 use crate::query::inventory::device_filter;
-use wardmesh_model::envelope::Consistency;
 
 choices! {
     pub(crate), described in test;

@@ -7,7 +7,7 @@ use axum::http::{HeaderName, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use wardmesh_common::id::NodeId;
-use wardmesh_model::envelope::{List, Meta, Page};
+use wardmesh_model::envelope::{Consistency, List, Meta, Page};
 
 use super::choices::{Consistencies, not_among};
 use super::page::{LIMIT_DEFAULT, LongPage, Rows, link};
@@ -22,7 +22,6 @@ use crate::query::parameters::Parameters;
 use crate::query::requester::Oldest;
 use crate::query::system::site_health::{Now, partial_sites};
 use crate::query::view::View;
-use wardmesh_model::envelope::Consistency;
 
 pub(super) const APPLIED_INDEX: HeaderName = HeaderName::from_static("wardmesh-applied-index");
 const LEADER: HeaderName = HeaderName::from_static("wardmesh-leader");

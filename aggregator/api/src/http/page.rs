@@ -10,7 +10,7 @@ use axum::response::Response;
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use serde::Serialize;
 use wardmesh_common::time::Timestamp;
-use wardmesh_model::envelope::{Meta, Page};
+use wardmesh_model::envelope::{Consistency, Meta, Page};
 use wardmesh_query::inventory::device_search::Filter;
 
 use super::consistency::Fresh;
@@ -23,7 +23,6 @@ use crate::query::inventory::device_filter;
 use crate::query::parameters::Parameters;
 use crate::query::requester::Requester;
 use crate::query::view::View;
-use wardmesh_model::envelope::Consistency;
 
 /// Items of a page where the request names no number.
 pub(crate) const LIMIT_DEFAULT: usize = 100;

@@ -11,6 +11,7 @@ use axum::http::{HeaderValue, Response, StatusCode, header};
 use axum::response::IntoResponse;
 use serde::Serialize;
 use wardmesh_model::envelope::Fault;
+use wardmesh_model::tables::MissingColumn;
 
 use crate::http::openapi::ToSchema;
 use crate::query::{Error, ErrorKind};
@@ -68,6 +69,9 @@ pub(crate) struct ProblemBody<'a> {
     /// True if the request needs `wardmesh cluster upgrade`; otherwise absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     needs_upgrade: Option<bool>,
+    /// For an equipment list that lacks a column.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    missing_column: Option<&'a MissingColumn>,
 }
 
 impl From<Error> for Problem {
@@ -143,6 +147,7 @@ impl Problem {
             errors: &self.0.faults,
             revision: self.0.revision,
             needs_upgrade: self.0.needs_upgrade.then_some(true),
+            missing_column: self.0.missing_column.as_deref(),
         };
         let text = serde_json::to_vec(&body).unwrap_or_default();
         let mut response = Response::new(Body::from(text));

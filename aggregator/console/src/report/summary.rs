@@ -1,8 +1,7 @@
 //! The first page of the report: headline numbers, their limits, priorities and the trend.
 
 use wardmesh_common::id::SiteId;
-use wardmesh_model::sets::FeedState;
-use wardmesh_model::sets::{Feed, Severity};
+use wardmesh_model::sets::{Feed, FeedState, Severity};
 
 use super::evidence::{Evidence, facet_count};
 use crate::prelude::*;

@@ -2,15 +2,15 @@
 //!
 //! `apply` reads these rows, so changing a released one needs an apply version.
 
-use crate::state::detection::settings::HostRole;
-use wardmesh_common::rule::RuleName;
-
-use super::Severity::{self, High, Informational, Low, Medium};
 use Grouping::{Act, Behaviour, Site, Source, Task};
 use Tactic::{
     Collection, CommandAndControl, CredentialAccess, DefenceEvasion, Discovery, Exfiltration,
     Impact, InitialAccess, LateralMovement, Unknown,
 };
+use wardmesh_common::rule::RuleName;
+
+use super::Severity::{self, High, Informational, Low, Medium};
+use crate::state::detection::settings::HostRole;
 
 /// The unit that gets a finding of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

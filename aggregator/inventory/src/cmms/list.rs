@@ -156,6 +156,7 @@ impl Reader<'_> {
             let mut system = System::default();
             system.edition = edition;
             let mut has_filler = false;
+            let mut unknown_class = Vec::new();
             for ((column, at), notation) in columns.iter().zip(&notations) {
                 if let Column::Custom(number) = *column {
                     self.take_custom(
@@ -207,9 +208,13 @@ impl Reader<'_> {
                     }
                     Column::Label(field) => self.take_label(&mut line, field, cell, has_class),
                 };
-                line.remarks.extend(
-                    taken.err().map(|why| format!("{} '{cell:.40}' ignored: {why}", column.name())),
-                );
+                if let Err(why) = taken {
+                    let remark = format!("{} '{cell:.40}' ignored: {why}", column.name());
+                    if *column == Column::Label(Field::Class) {
+                        unknown_class.push(remark.clone());
+                    }
+                    line.remarks.push(remark);
+                }
             }
             take_system(&mut line, &system);
             let cell = |wanted| {
@@ -218,7 +223,7 @@ impl Reader<'_> {
             let cells = SUGGESTIVE.map(|column| {
                 cell(column).filter(|cell| cell.len() <= VALUE_LENGTH_MAX).unwrap_or_default()
             });
-            self.guess_class(&mut line, cells, &mut seen);
+            self.guess_class(&mut line, cells, &unknown_class, &mut seen);
             // A malformed address refuses only a row that has no other way to find its device.
             if line.listed.mac.is_some() || !line.listed.serial.is_empty() {
                 line.remarks.append(&mut line.errors);
@@ -290,7 +295,8 @@ impl Reader<'_> {
     }
 
     /// Adds the class that a person or the row's cells suggest, or removes that of a laboratory's namesake.
-    fn guess_class(&self, line: &mut Line, cells: [&str; 4], seen: &mut Seen) {
+    /// An added class replaces the `outdated` remarks.
+    fn guess_class(&self, line: &mut Line, cells: [&str; 4], outdated: &[String], seen: &mut Seen) {
         let known = &mut seen.classes;
         let places = [Field::Owner, Field::Location, Field::CareArea]
             .map(|field| line.listed.value(field).unwrap_or_default());
@@ -353,7 +359,7 @@ impl Reader<'_> {
             Some((product, _)) => (product.class.as_str(), Some(format!("model '{model:.40}'"))),
             None => (class, basis.map(|(column, cell)| format!("{} '{cell:.40}'", column.name()))),
         };
-        line.remarks.retain(|remark| !remark.starts_with("class '"));
+        line.remarks.retain(|remark| !outdated.contains(remark));
         line.remarks.extend(source.map(|source| format!("class {class} guessed from {source}")));
         line.listed.said.push((Field::Class, class.to_owned()));
     }

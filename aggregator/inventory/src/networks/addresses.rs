@@ -130,7 +130,7 @@ fn read_pasted(bytes: &[u8], take: &mut Take<'_>) -> Option<Result<Layout, Fault
     Some(if faults.is_empty() {
         Ok(Layout { remarks: vec![remark.to_owned()], ..Layout::default() })
     } else {
-        Err(Faults(faults))
+        Err(Faults::of_lines(faults))
     })
 }
 
@@ -186,7 +186,7 @@ impl Addresses {
         };
         // A file without any address is probably another kind of table.
         if readable == 0 && has_other_text {
-            return Err(Faults(skipped));
+            return Err(Faults::of_lines(skipped));
         }
         let mut table = Self { entries: held.into_values().collect(), skipped, layout };
         // Proxies go first: their entries must not contest those of the real hosts.

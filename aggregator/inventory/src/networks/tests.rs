@@ -77,14 +77,14 @@ fn every_bad_line_is_named() {
         (11, "contradicts"),
         (12, "more cells"),
     ];
-    assert_lines(&networks(text.as_bytes()).unwrap_err().0, &expected);
+    assert_lines(&networks(text.as_bytes()).unwrap_err().lines, &expected);
     assert_lines(
-        &networks(b"prefix,name\n10.0.0.0/24,\"a\n10.0.1.0/24,b").unwrap_err().0,
+        &networks(b"prefix,name\n10.0.0.0/24,\"a\n10.0.1.0/24,b").unwrap_err().lines,
         &[(2, "not closed")],
     );
-    assert_lines(&networks(b"").unwrap_err().0, &[(1, "header")]);
+    assert_lines(&networks(b"").unwrap_err().lines, &[(1, "header")]);
     assert_lines(
-        &addresses("ip,mac\n10.0.0,0003b1000a01\n10.0.0.2,3.1E+11").unwrap_err().0,
+        &addresses("ip,mac\n10.0.0,0003b1000a01\n10.0.0.2,3.1E+11").unwrap_err().lines,
         &[(2, "IP address"), (3, "MAC address")],
     );
 }

@@ -7,8 +7,7 @@ use crate::ToSchema;
 #[cfg(feature = "testkit")]
 use crate::choices::Roles;
 use crate::members::Time;
-use crate::sets::Role;
-use crate::sets::SignInMethod;
+use crate::sets::{Role, SignInMethod};
 
 /// A person to invite.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -5,8 +5,7 @@ use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
 use crate::members::Time;
-use crate::sets::Role;
-use crate::sets::SignInMethod;
+use crate::sets::{Role, SignInMethod};
 
 /// A sign-in to the console.
 #[derive(Deserialize, Serialize, ToSchema)]

@@ -1,11 +1,10 @@
 //! The events that sensors report.
 
-use crate::members::Time;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use serde::{Deserialize, Serialize};
-
 use crate::ToSchema;
+use crate::members::Time;
 
 /// An event reported by a sensor.
 #[derive(Deserialize, Serialize, ToSchema)]

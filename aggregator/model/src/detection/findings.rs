@@ -9,12 +9,7 @@ use crate::ToSchema;
 #[cfg(feature = "testkit")]
 use crate::choices::{FindingStatuses, Verdicts};
 use crate::members::{Change, Time, given};
-use crate::sets::DeviceRole;
-use crate::sets::EventRef;
-use crate::sets::FindingStatus;
-use crate::sets::FindingVerdict;
-use crate::sets::HostRole;
-use crate::sets::Severity;
+use crate::sets::{DeviceRole, EventRef, FindingStatus, FindingVerdict, HostRole, Severity};
 
 /// A finding update as a JSON merge patch (RFC 7396): omitted fields are unchanged and `null`
 /// clears the assignee or note.
@@ -401,4 +396,15 @@ pub struct Alarm {
 wardmesh_common::closed_set! {
     pub enum HostPart { Acting = "acting", Reached = "reached", Affected = "affected" }
     pub enum Involvement { Affected = "affected", Answered = "answered", Reached = "reached" }
+}
+
+impl Involvement {
+    /// The words for a device that the finding's source only reached.
+    pub const fn reach(self) -> Option<&'static str> {
+        match self {
+            Self::Affected => None,
+            Self::Answered => Some("Reached, and answered"),
+            Self::Reached => Some("Reached, and did not answer"),
+        }
+    }
 }

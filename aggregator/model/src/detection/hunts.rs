@@ -6,10 +6,7 @@ use wardmesh_common::id::{DeviceId, SiteId};
 
 use crate::ToSchema;
 use crate::members::Time;
-use crate::sets::Cause;
-use crate::sets::EventRef;
-use crate::sets::HuntState;
-use crate::sets::IndicatorKind;
+use crate::sets::{Cause, EventRef, HuntState, IndicatorKind};
 
 /// A hunt query.
 #[derive(Debug, Default, Deserialize, ToSchema)]

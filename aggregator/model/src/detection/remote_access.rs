@@ -7,8 +7,7 @@ use wardmesh_common::net::Transport;
 use crate::ToSchema;
 #[cfg(feature = "testkit")]
 use crate::choices::RemoteTools;
-use crate::inventory::flows::FlowDirection;
-use crate::inventory::flows::HostView;
+use crate::inventory::flows::{FlowDirection, HostView};
 use crate::members::Time;
 use crate::sets::SessionVerdict;
 

@@ -5,8 +5,7 @@ use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
 use crate::members::Time;
-use crate::sets::BehaviourState;
-use crate::sets::HostRole;
+use crate::sets::{BehaviourState, HostRole};
 
 /// A learning period.
 #[derive(Debug, Deserialize, ToSchema)]

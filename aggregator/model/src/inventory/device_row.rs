@@ -1,5 +1,6 @@
 //! A device as lists show it, with its risk and its place.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
@@ -10,12 +11,7 @@ use wardmesh_common::net::MacAddress;
 use crate::ToSchema;
 use crate::inventory::units::ServiceState;
 use crate::members::Time;
-use crate::sets::Criticality;
-use crate::sets::Factor;
-use crate::sets::RiskLevel;
-use crate::sets::Urgency;
-use crate::sets::Use;
-use std::borrow::Cow;
+use crate::sets::{Criticality, Factor, RiskLevel, Urgency, Use};
 
 /// A device summary; get the device for full details. Unknown values are null or empty.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]

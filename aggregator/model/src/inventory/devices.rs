@@ -11,10 +11,7 @@ use crate::inventory::device_row::{AddressSharing, InEffect, RiskView};
 use crate::inventory::devices::annotations::SurroundingsView;
 use crate::inventory::units::ServiceState;
 use crate::members::Time;
-use crate::sets::Category;
-use crate::sets::EventRef;
-use crate::sets::EvidenceField;
-use crate::sets::IdentityBasis;
+use crate::sets::{Category, EventRef, EvidenceField, IdentityBasis};
 
 pub mod annotations;
 pub mod assembly;

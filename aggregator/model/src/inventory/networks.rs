@@ -9,9 +9,7 @@ use crate::ToSchema;
 #[cfg(feature = "testkit")]
 use crate::choices::AddressUses;
 use crate::members::{Change, Time, given};
-use crate::sets::HomeBasis;
-use crate::sets::Use;
-use crate::sets::UseStanding;
+use crate::sets::{HomeBasis, Use, UseStanding};
 use crate::tables::TableLayout;
 
 /// An IP network of a site.

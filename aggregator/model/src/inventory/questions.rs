@@ -82,6 +82,8 @@ pub struct GroupView {
     pub service: String,
     /// The service in words.
     pub title: String,
+    /// What the devices do, such as `call tcp/7410`.
+    pub behaviour: String,
     /// Whether an answer `mixed` has split the service's users by registrant.
     pub is_split: bool,
     /// The sites of the hosts.

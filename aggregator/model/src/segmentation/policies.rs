@@ -9,8 +9,7 @@ use crate::ToSchema;
 use crate::choices::NeedAnswerWords;
 use crate::members::Time;
 use crate::segmentation::approvals::Approver;
-use crate::sets::PolicyKind;
-use crate::sets::PolicyLevel;
+use crate::sets::{PolicyKind, PolicyLevel};
 
 pub mod answers;
 pub mod blocked;

@@ -8,8 +8,7 @@ use wardmesh_common::wire::Lane;
 
 use crate::ToSchema;
 use crate::members::Time;
-use crate::sets::EventRef;
-use crate::sets::MirrorFaultKind;
+use crate::sets::{EventRef, MirrorFaultKind};
 
 /// A sensor to enrol.
 #[derive(Debug, Deserialize, ToSchema)]

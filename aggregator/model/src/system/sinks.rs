@@ -7,10 +7,7 @@ use crate::ToSchema;
 #[cfg(feature = "testkit")]
 use crate::choices::{Severities, SinkFormats, SinkTypes, Topics};
 use crate::members::Time;
-use crate::sets::Severity;
-use crate::sets::SinkFormat;
-use crate::sets::SinkType;
-use crate::sets::Topic;
+use crate::sets::{Severity, SinkFormat, SinkType, Topic};
 
 /// A destination for notifications.
 #[derive(Deserialize, ToSchema)]

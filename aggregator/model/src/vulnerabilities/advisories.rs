@@ -6,9 +6,7 @@ use crate::ToSchema;
 #[cfg(feature = "testkit")]
 use crate::choices::Ratings;
 use crate::members::Time;
-use crate::sets::ProductStatus;
-use crate::sets::RiskLevel;
-use crate::sets::Standing;
+use crate::sets::{ProductStatus, RiskLevel, Standing};
 use crate::vulnerabilities::coverage::CoverageView;
 use crate::vulnerabilities::exposures::SiteCounts;
 

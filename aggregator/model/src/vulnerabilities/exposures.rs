@@ -1,21 +1,15 @@
 //! Exposures, and decisions about them.
 
-use wardmesh_common::id::SiteId;
-
-use crate::members::Time;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
 #[cfg(feature = "testkit")]
 use crate::choices::Dispositions;
-use crate::sets::Disposition;
-use crate::sets::Gap;
-use crate::sets::RiskLevel;
-use crate::sets::SoftwareKind;
-use crate::sets::Standing;
-use crate::sets::Urgency;
+use crate::members::Time;
+use crate::sets::{Disposition, Gap, RiskLevel, SoftwareKind, Standing, Urgency};
 use crate::vulnerabilities::advisories::AdvisedView;
 
 /// A device, or listed equipment that no sensor has seen.

@@ -4,8 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
 use crate::members::Time;
-use crate::sets::Feed;
-use crate::sets::FeedState;
+use crate::sets::{Feed, FeedState};
 
 /// The state of all vulnerability feeds.
 #[derive(Debug, Default, Deserialize, Serialize, ToSchema)]

@@ -8,9 +8,7 @@ use wardmesh_common::id::SiteId;
 use crate::ToSchema;
 use crate::inventory::flows::FlowDirection;
 use crate::members::Time;
-use crate::sets::Outcome;
-use crate::sets::Relation;
-use crate::sets::Standing;
+use crate::sets::{Outcome, Relation, Standing};
 
 /// The list that is right about a model's firmware.
 #[derive(Debug, Deserialize, ToSchema)]

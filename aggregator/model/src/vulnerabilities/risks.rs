@@ -1,5 +1,6 @@
 //! Ranked devices and actions, and the trend of risk.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -8,10 +9,8 @@ use wardmesh_common::id::{DeviceId, SiteId};
 use crate::ToSchema;
 use crate::inventory::device_row::{InEffect, RiskView};
 use crate::members::Time;
-use crate::sets::RemedyKind;
-use crate::sets::Urgency;
+use crate::sets::{RemedyKind, Urgency};
 use crate::work::items::ActionWork;
-use std::borrow::Cow;
 
 /// The change of one site's rates, in percentage points. A change is null if either day had no such device.
 #[derive(Clone, Debug, Serialize, ToSchema)]

@@ -3,8 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
-use crate::sets::Gap;
-use crate::sets::ProductStatus;
+use crate::sets::{Gap, ProductStatus};
 
 /// An SBOM and the equipment that it describes.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]

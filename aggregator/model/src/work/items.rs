@@ -7,10 +7,7 @@ use wardmesh_common::id::{DeviceId, SiteId};
 
 use crate::ToSchema;
 use crate::members::{Change, Time, given};
-use crate::sets::Disposition;
-use crate::sets::Progress;
-use crate::sets::Severity;
-use crate::sets::Urgency;
+use crate::sets::{Disposition, Progress, Severity, Urgency};
 use crate::work::tickets::TicketView;
 
 /// A task with an owner and a due date.

@@ -6,9 +6,7 @@ use crate::ToSchema;
 #[cfg(feature = "testkit")]
 use crate::choices::Listings;
 use crate::members::Time;
-use crate::sets::Listing;
-use crate::sets::SinkType;
-use crate::sets::Topic;
+use crate::sets::{Listing, SinkType, Topic};
 
 /// The settings of a view.
 #[derive(Debug, Deserialize, ToSchema)]

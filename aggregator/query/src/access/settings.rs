@@ -1,7 +1,8 @@
 //! A node's settings for sign-in.
 
-use ipnet::IpNet;
 use std::time::Duration;
+
+use ipnet::IpNet;
 use wardmesh_domain::state::resources::sessions::Session;
 use wardmesh_model::sets::SignInMethod;
 

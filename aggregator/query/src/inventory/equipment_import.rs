@@ -9,7 +9,7 @@ use wardmesh_domain::state::inventory::annotations::Values;
 use wardmesh_domain::state::inventory::assets::ASSETS_MAX;
 use wardmesh_domain::state::inventory::cmms::{ListChange, Lists};
 use wardmesh_domain::state::resources::documents::Change;
-use wardmesh_files::Choices;
+use wardmesh_files::{Choices, Faults};
 use wardmesh_inventory::classify::Knowledge;
 use wardmesh_inventory::cmms::import::{Plan, changed_values, emptied_fields};
 use wardmesh_inventory::cmms::keys;
@@ -18,8 +18,10 @@ use wardmesh_inventory::cmms::mapping::{self, Meanings, Usage};
 use wardmesh_inventory::cmms::matching::Known;
 use wardmesh_inventory::cmms::supplement::{Dates, Details, Versions};
 use wardmesh_inventory::cmms::units::Units;
+use wardmesh_model::envelope::Consistency;
 use wardmesh_model::inventory::equipment_import::{ImportView, RowView, UsageView};
 use wardmesh_model::sets::RowStatus;
+use wardmesh_model::tables::MissingColumn;
 
 use crate::access::principal::Principal;
 use crate::consistency::{RETRY, WAIT_DEFAULT};
@@ -28,7 +30,6 @@ use crate::propose::decided;
 use crate::requester::Requester;
 use crate::table::table_layout;
 use crate::{Error, ErrorKind, QueryApi, aside};
-use wardmesh_model::envelope::Consistency;
 
 mod parts;
 
@@ -119,7 +120,7 @@ impl Request {
         let mut mapping = stored.clone();
         if let Some(meanings) = &self.meanings {
             mapping::amend(&mut mapping, &self.choices, meanings, knowledge)
-                .map_err(|refusal| Error::parameter(refusal.parameter, refusal.cause))?;
+                .map_err(|wrong| Error::parameter(wrong.parameter, wrong.cause))?;
         }
         let lists = state().lists();
         let published = state().published();
@@ -138,7 +139,7 @@ impl Request {
             mapping: &mapping,
         };
         let Reading { mut lines, mut layout, statuses, descriptions } =
-            reader.read(bytes, &self.choices).map_err(|faults| Error::field("", faults))?;
+            reader.read(bytes, &self.choices).map_err(refusal)?;
         keys::inherit(lists.entries(tenant, &self.list), &mut lines);
         Known::new(visible_devices(api, principal), lists.items(tenant), |id| state().whole_of(id))
             .assign(&self.list, &mut lines);
@@ -262,6 +263,14 @@ impl Request {
         )?;
         Ok((Imported { view, kept }, intents))
     }
+}
+
+fn refusal(faults: Faults) -> Error {
+    let error = Error::field("", &faults);
+    let Faults { headings, missing_field: field, .. } = faults;
+    let missing_column =
+        (!headings.is_empty()).then(|| Box::new(MissingColumn { headings, field }));
+    Error { missing_column, ..error }
 }
 
 pub(crate) fn unreadable(cause: Unreadable) -> Error {

@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::inventory::stake;
 use wardmesh_common::id::{DeviceId, SiteId};
 use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::inventory::attachments::Attachment;
@@ -16,8 +15,7 @@ use wardmesh_inventory::summary::display_name;
 use wardmesh_inventory::utilisation::{
     BEDSIDE, Calendar, DAYS, Load, Signal, Slot, WEEK_HOURS, is_observed_enough,
 };
-use wardmesh_model::inventory::impact::Dependence;
-use wardmesh_model::inventory::impact::{Affected, Impact};
+use wardmesh_model::inventory::impact::{Affected, Dependence, Impact};
 use wardmesh_model::inventory::utilisation::NamedUnit;
 use wardmesh_model::system::data_gaps::PeriodWithoutData;
 use wardmesh_store::rollups::Query;
@@ -25,6 +23,7 @@ use wardmesh_store::rollups::Query;
 use crate::access::principal::Principal;
 use crate::format::time;
 use crate::inventory::device_search::{Attribute, Filter, Search, Test, UNKNOWN};
+use crate::inventory::stake;
 use crate::inventory::utilisation::{Unit, named_unit, rounded, windows};
 use crate::requester::Requester;
 use crate::system::data_gaps::in_words;

@@ -2,8 +2,7 @@
 
 use wardmesh_domain::documents::Person;
 use wardmesh_domain::state::resources::credentials::Role;
-use wardmesh_model::access::people::PersonState;
-use wardmesh_model::access::people::PersonView;
+use wardmesh_model::access::people::{PersonState, PersonView};
 use wardmesh_model::sets::SignInMethod;
 
 use super::Job;

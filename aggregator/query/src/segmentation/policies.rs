@@ -8,6 +8,7 @@ use wardmesh_common::time::Timestamp;
 use wardmesh_domain::state::detection::findings::Finding;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::segmentation::{Draft, PolicyChange, Revision, Step};
+use wardmesh_model::envelope::Consistency;
 use wardmesh_model::system::data_gaps::PeriodWithoutData;
 use wardmesh_segmentation::block::Block;
 use wardmesh_segmentation::selection::Selection;
@@ -22,7 +23,6 @@ use crate::propose::{decided, reason};
 use crate::requester::Requester;
 use crate::view::View;
 use crate::{Error, ErrorKind, QueryApi, aside};
-use wardmesh_model::envelope::Consistency;
 
 /// The sites and the period to read. Only [`QueryApi::extent`] makes one, so the caller may see all of it.
 #[derive(Clone)]

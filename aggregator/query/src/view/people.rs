@@ -1,22 +1,22 @@
 //! People as a caller may see them.
 
-use super::View;
-use crate::access::origins;
-use crate::access::principal::token_id;
-use crate::access::rights::{Rights, Shown};
 use std::collections::BTreeMap;
+
 use wardmesh_common::id::TenantId;
 use wardmesh_common::time::Timestamp;
-use wardmesh_domain::documents::Holder;
-use wardmesh_domain::documents::Person;
-use wardmesh_domain::documents::SessionActivity;
-use wardmesh_domain::documents::Typed;
-use wardmesh_domain::documents::{self, Kind};
-use wardmesh_domain::documents::{AccountHistory, CredentialOrigin, Invitation};
+use wardmesh_domain::documents::{
+    self, AccountHistory, CredentialOrigin, Holder, Invitation, Kind, Person, SessionActivity,
+    Typed,
+};
 use wardmesh_domain::state::audit::{AuditEntry, Provenance};
 use wardmesh_domain::state::resources::credentials::{Credential, Role};
 use wardmesh_domain::state::resources::sessions::Session;
 use wardmesh_model::access::people::TokenKind;
+
+use super::View;
+use crate::access::origins;
+use crate::access::principal::token_id;
+use crate::access::rights::{Rights, Shown};
 
 /// A valid token for which a person is responsible.
 pub struct HeldToken {

@@ -14,6 +14,7 @@ use wardmesh_domain::state::sensing::sites::Site;
 use wardmesh_inventory::cmms::matching::Known;
 use wardmesh_inventory::cmms::units::Units;
 use wardmesh_inventory::scanner_exports::Scanner;
+use wardmesh_model::envelope::Consistency;
 use wardmesh_model::vulnerabilities::scan_import::ImportedScan;
 use wardmesh_vulnerabilities::scans::{self, Inventory, Plan, Report, WAITING_DAYS};
 
@@ -24,7 +25,6 @@ use crate::long_reads::visible_devices;
 use crate::propose::decided;
 use crate::requester::Requester;
 use crate::{Error, ErrorKind, QueryApi, aside};
-use wardmesh_model::envelope::Consistency;
 
 /// Hosts without a device that the remarks name.
 const UNMATCHED_MAX: usize = 100;

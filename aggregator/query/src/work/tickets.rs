@@ -14,8 +14,7 @@ use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::connectors::{Connector, Settings};
 use wardmesh_domain::state::resources::documents::{ABSENT, Change};
 use wardmesh_inventory::keys::key_of;
-use wardmesh_model::work::tickets::TicketState;
-use wardmesh_model::work::tickets::{TicketView, Tickets};
+use wardmesh_model::work::tickets::{TicketState, TicketView, Tickets};
 
 use crate::access::principal::Principal;
 use crate::format::time_of;

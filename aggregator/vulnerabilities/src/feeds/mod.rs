@@ -26,7 +26,7 @@ pub fn read(bytes: &[u8]) -> Result<Option<Document>, FileError> {
     if text(bytes).is_ok_and(|text| text.trim_start().starts_with('{')) {
         return Ok(kev::from_json(bytes)?.map(Document::KnownExploited));
     }
-    table(bytes).map(Some).map_err(|Faults(faults)| {
+    table(bytes).map(Some).map_err(|Faults { lines: faults, .. }| {
         let more = faults.len().saturating_sub(1);
         FileError::invalid(match faults.into_iter().next().unwrap_or_default() {
             (0, fault) => fault,

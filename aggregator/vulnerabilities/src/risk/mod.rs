@@ -39,7 +39,7 @@ pub use profile::{Named, Profile, ProfileKey};
 pub use remedy::Step;
 pub use remedy::{Kind, Remedy};
 use score::THREATS;
-pub use score::{LEVELS, RiskLevel, Weights, level};
+pub use score::{LEVELS, RiskLevel, Weights};
 
 /// Concerns that one reason names. It counts the others.
 const NAMED_MAX: usize = 3;

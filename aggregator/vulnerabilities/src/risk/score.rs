@@ -31,11 +31,13 @@ pub const LEVELS: [(RiskLevel, RangeInclusive<u8>); 5] = [
 /// The worst concern's part in the strength of a factor, so that many slight ones never equal a severe one.
 const WORST_SHARE: f64 = 0.8;
 
-pub fn level(score: u8) -> RiskLevel {
-    LEVELS
-        .iter()
-        .find(|(_, scores)| scores.contains(&score))
-        .map_or(RiskLevel::Critical, |(level, _)| *level)
+impl RiskLevel {
+    pub fn of(score: u8) -> Self {
+        LEVELS
+            .iter()
+            .find(|(_, scores)| scores.contains(&score))
+            .map_or(Self::Critical, |(level, _)| *level)
+    }
 }
 
 /// A tenant's weights over the defaults.

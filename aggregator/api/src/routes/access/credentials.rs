@@ -6,9 +6,8 @@ use wardmesh_common::time::span;
 use wardmesh_domain::state::command::Action;
 use wardmesh_domain::state::intents::Decision;
 use wardmesh_domain::state::resources::credentials::{Credential, Grant, Role};
-use wardmesh_model::access::credentials::CredentialState;
 use wardmesh_model::access::credentials::{
-    CredentialCreated, CredentialView, NewCredential, WhoAmI,
+    CredentialCreated, CredentialState, CredentialView, NewCredential, WhoAmI,
 };
 use wardmesh_model::choices::Roles;
 

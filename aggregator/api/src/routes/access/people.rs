@@ -5,11 +5,11 @@ pub(super) mod view;
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::http::HeaderMap;
+use view::show_link;
 use wardmesh_domain::documents::{Person, Typed};
-use wardmesh_model::access::people::OwnerKind;
 use wardmesh_model::access::people::{
-    InvitationView, JoinedAccount, NewPerson, Owner, PersonChange, PersonDetail, PersonView,
-    Successors,
+    InvitationView, JoinedAccount, NewPerson, Owner, OwnerKind, PersonChange, PersonDetail,
+    PersonView, Successors,
 };
 use wardmesh_query::access::people::row::person_view;
 
@@ -18,7 +18,6 @@ use crate::access::people::changes::Changed;
 use crate::access::people::{read_address, read_name, read_teams};
 use crate::routes::access::people::view::person_detail;
 use crate::routes::prelude::*;
-use view::show_link;
 
 operations! {
     GET "/api/v1/owners" => list_owners: SEE, Sites, Page, Seconds, List, Bearer;

@@ -11,8 +11,7 @@ use wardmesh_domain::state::detection::suppressions::{Scope, Suppress};
 use wardmesh_domain::state::exception_list::Exception;
 use wardmesh_inventory::local_time;
 use wardmesh_model::choices::Rules;
-use wardmesh_model::detection::exceptions::ExceptionStatus;
-use wardmesh_model::detection::exceptions::{ExceptionView, NewException};
+use wardmesh_model::detection::exceptions::{ExceptionStatus, ExceptionView, NewException};
 use wardmesh_model::detection::suppressions::{Lifting, Preview};
 
 use super::suppressions::covered;

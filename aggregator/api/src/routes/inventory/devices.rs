@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 use std::hash::BuildHasher;
 
-use crate::query::inventory::stake;
 use axum::http::HeaderMap;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_model::envelope::Page;
@@ -12,6 +11,7 @@ use wardmesh_vulnerabilities::exposures::Matcher;
 
 use crate::http::conditional::Tag;
 use crate::http::page::LIMIT_MAX;
+use crate::query::inventory::stake;
 use crate::query::inventory::units::AnyDevice;
 use crate::routes::inventory::devices::view::{all_evidence, device_detail};
 use crate::routes::prelude::*;

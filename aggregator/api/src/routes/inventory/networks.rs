@@ -5,8 +5,7 @@ use std::net::IpAddr;
 use wardmesh_domain::state::inventory::homes::SharedNetwork;
 use wardmesh_domain::state::inventory::networks::{Network, NetworkChange, SiteNetwork};
 use wardmesh_inventory::networks::list::{Draft, prefix};
-use wardmesh_model::inventory::networks::NetworkSource;
-use wardmesh_model::inventory::networks::{NetworkView, NewNetwork};
+use wardmesh_model::inventory::networks::{NetworkSource, NetworkView, NewNetwork};
 
 use crate::query::inventory::networks::commit;
 use crate::routes::prelude::*;

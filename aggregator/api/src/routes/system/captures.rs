@@ -7,8 +7,7 @@ use std::time::Duration;
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 use wardmesh_common::atomic_file::{self, PRIVATE};
-use wardmesh_model::system::captures::CaptureStatus;
-use wardmesh_model::system::captures::{CaptureImport, CaptureSupport};
+use wardmesh_model::system::captures::{CaptureImport, CaptureStatus, CaptureSupport};
 
 use crate::http::body::Upload;
 use crate::routes::prelude::*;

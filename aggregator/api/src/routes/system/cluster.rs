@@ -6,10 +6,9 @@ use wardmesh_domain::documents::LatestBackup;
 use wardmesh_domain::state::detection::retired_nodes::RetiredNode;
 use wardmesh_domain::state::storage::digest::{DIGESTS_MAX, Digest};
 use wardmesh_model::envelope::Page;
-use wardmesh_model::system::cluster::RaftRole;
 use wardmesh_model::system::cluster::{
     BackupView, ClusterFounded, ClusterView, DigestView, MemberStatusView, MemberView, NewCluster,
-    RetiredView,
+    RaftRole, RetiredView,
 };
 
 use crate::backend::{ClusterStatus, InitError, InitRequest, Member, MemberStatus};

@@ -8,8 +8,9 @@ use wardmesh_connectors::tickets::Options;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::alerts::Alerts;
 use wardmesh_domain::state::resources::connectors::{Connector, Settings, Source};
-use wardmesh_model::system::connectors::ConnectorStatus;
-use wardmesh_model::system::connectors::{ConnectorView, NewConnector, SyncResult};
+use wardmesh_model::system::connectors::{
+    ConnectorStatus, ConnectorView, NewConnector, SyncResult,
+};
 
 use super::sinks::{choice, secret_change, store_secret};
 use crate::query::system::connectors;

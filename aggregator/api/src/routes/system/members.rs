@@ -2,9 +2,8 @@
 
 use wardmesh_common::id::NodeId;
 use wardmesh_domain::state::command::newest_version;
-use wardmesh_model::system::members::MemberRole;
 use wardmesh_model::system::members::{
-    MemberChangedView, NewMember, SnapshotBuilt, Successor, Transfer, Upgraded,
+    MemberChangedView, MemberRole, NewMember, SnapshotBuilt, Successor, Transfer, Upgraded,
 };
 
 use super::cluster::member_view;

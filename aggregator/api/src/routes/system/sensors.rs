@@ -4,9 +4,8 @@ use wardmesh_common::id::SensorId;
 use wardmesh_domain::state::command::{Action, Enrol};
 use wardmesh_domain::state::sensing::sensors::Sensor;
 use wardmesh_model::envelope::Page;
-use wardmesh_model::system::sensors::SensorState;
 use wardmesh_model::system::sensors::{
-    NewSensor, SensorEnrolled, SensorRevoked, SensorView, WatermarkView,
+    NewSensor, SensorEnrolled, SensorRevoked, SensorState, SensorView, WatermarkView,
 };
 
 use crate::http::choices::SensorStates;

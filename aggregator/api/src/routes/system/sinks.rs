@@ -14,8 +14,7 @@ use wardmesh_domain::state::detection::sinks::{
 };
 use wardmesh_domain::state::intents::Note;
 use wardmesh_model::system::setup::MachineChange;
-use wardmesh_model::system::sinks::SinkStatus;
-use wardmesh_model::system::sinks::{NewSink, SinkChange, SinkTest, SinkView};
+use wardmesh_model::system::sinks::{NewSink, SinkChange, SinkStatus, SinkTest, SinkView};
 
 use crate::http::choices::not_among;
 use crate::routes::prelude::*;

@@ -2,8 +2,7 @@
 
 use wardmesh_domain::state::command::{Action, DefineSite};
 use wardmesh_domain::state::sensing::sites::Site;
-use wardmesh_model::system::sites::SiteHealth;
-use wardmesh_model::system::sites::{NewSite, SiteDefined, SiteView};
+use wardmesh_model::system::sites::{NewSite, SiteDefined, SiteHealth, SiteView};
 
 use crate::http::page::take;
 use crate::routes::prelude::*;

@@ -2,13 +2,9 @@
 
 use std::borrow::Cow;
 
-use wardmesh_domain::state::detection::work::Origin;
-use wardmesh_domain::state::detection::work::Task;
-use wardmesh_domain::state::detection::work::{Progress, WorkItem};
+use wardmesh_domain::state::detection::work::{Origin, Progress, Task, WorkItem};
 use wardmesh_inventory::cmms::unseen::Unseen;
-use wardmesh_model::work::items::WorkKind;
-use wardmesh_model::work::items::WorkStatus;
-use wardmesh_model::work::items::{ActionWork, WorkNote, WorkView};
+use wardmesh_model::work::items::{ActionWork, WorkKind, WorkNote, WorkStatus, WorkView};
 use wardmesh_query::work::items::progress::SELECTION_PREFIX;
 
 use crate::http::choices::WorkStatuses;

@@ -74,7 +74,7 @@ impl List<'_> {
                 @let text = value.as_str().unwrap_or_default();
                 @if at > 0 { ", " }
                 @match kind {
-                    "score" => @if let Some(risk) = risk(row, value, words) { (ui::risk(&risk)) } @else { (words) },
+                    "score" => @if let Some(risk) = risk(row, value) { (ui::risk(&risk)) } @else { (words) },
                     "level" => (ui::status(text)),
                     "choice" if matches!(name, "status" | "state") => (ui::badge(Tone::of(text), words)),
                     "flag" => (ui::sentence(words)),
@@ -95,12 +95,11 @@ pub(super) fn chosen<T: DeserializeOwned>(row: &ListRow, field: &str) -> Option<
     T::deserialize(values(row, field).first()?).ok()
 }
 
-/// A row has the level of a score only as the last of its words.
-fn risk(row: &ListRow, score: &Value, words: &str) -> Option<RiskView> {
-    let level = words.rsplit(' ').next()?;
+fn risk(row: &ListRow, score: &Value) -> Option<RiskView> {
+    let score = score.as_u64()?.try_into().ok()?;
     Some(RiskView {
-        score: score.as_u64()?.try_into().ok()?,
-        level: *RiskLevel::ALL.iter().find(|one| one.as_str().eq_ignore_ascii_case(level))?,
+        score,
+        level: RiskLevel::of(score),
         assessment: chosen(row, "assessment").unwrap_or(Assessment::Checked),
         assessment_reason: None,
         reasons: Vec::new(),

@@ -2,8 +2,7 @@
 
 use wardmesh_model::segmentation::policies::PolicyView;
 use wardmesh_model::segmentation::policies::blocked::BlockedCalls;
-use wardmesh_model::sets::PolicyKind;
-use wardmesh_model::sets::{BlockedVerdict, Direction};
+use wardmesh_model::sets::{BlockedVerdict, Direction, PolicyKind};
 
 use super::policy;
 use crate::pages::parts;

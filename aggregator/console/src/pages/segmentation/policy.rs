@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use wardmesh_model::segmentation::policies::{PolicyView, RolloutStatus, RolloutView};
-use wardmesh_model::sets::PolicyKind;
-use wardmesh_model::sets::{PolicyEntry, PolicyPeer, Prefix, RuleAction};
+use wardmesh_model::sets::{PolicyEntry, PolicyKind, PolicyPeer, Prefix, RuleAction};
 
 use crate::pages::parts;
 use crate::prelude::*;

@@ -1,6 +1,5 @@
 //! What a policy would have blocked.
 
-use wardmesh_common::wording::FORECAST_MARK;
 use wardmesh_model::segmentation::policies::PolicyView;
 use wardmesh_model::segmentation::policies::simulate::PolicySimulation;
 use wardmesh_model::sets::Direction;
@@ -52,7 +51,7 @@ pub(super) async fn run(page: Page, Path(name): Path<String>, form: Form) -> Rep
         &policy,
         "simulate",
         html! {
-            @let (forecast, limits) = split(&page.all_prose(&result.warnings));
+            @let (forecast, limits) = (page.all_prose(&forecast(&result)), page.all_prose(&result.limits));
             div role="status" data-url=(page.back()) { (verdict(&page, &result, &forecast)) }
             @if !limits.is_empty() { (ui::card("Limits of this simulation", parts::bullets(&page, &limits))) }
             (ui::card("Result by site", html! { (totals(&page, &result)) (ui::without_data(&page, &result.without_data)) }))
@@ -62,11 +61,9 @@ pub(super) async fn run(page: Page, Path(name): Path<String>, form: Form) -> Rep
     )
 }
 
-/// A simulation's forecast, and its other warnings.
-fn split(warnings: &[String]) -> (Vec<String>, Vec<String>) {
-    let forecast = warnings.iter().filter_map(|text| text.strip_prefix(FORECAST_MARK));
-    let others = warnings.iter().filter(|text| !text.starts_with(FORECAST_MARK));
-    (forecast.map(str::to_owned).collect(), others.cloned().collect())
+fn forecast(result: &PolicySimulation) -> Vec<String> {
+    let risks = result.sites.iter().flat_map(|site| &site.forecast.risks);
+    risks.map(|risk| risk.text.clone()).collect()
 }
 
 fn verdict(page: &Page, result: &PolicySimulation, forecast: &[String]) -> Html {

@@ -1,6 +1,7 @@
 //! The devices of one work item, or of all for a round through a ward.
 
 use std::collections::BTreeMap;
+
 use wardmesh_model::envelope;
 use wardmesh_model::lists::ListRow;
 use wardmesh_model::sets::Progress;

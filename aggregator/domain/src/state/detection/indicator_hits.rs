@@ -1,8 +1,7 @@
 //! Hits of hunts, and the `indicator-seen` finding that all hunts for one indicator share.
 
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
-use wardmesh_common::indicator::Indicator;
-use wardmesh_common::indicator::IndicatorKind;
+use wardmesh_common::indicator::{Indicator, IndicatorKind};
 use wardmesh_common::rule::RuleName;
 
 use super::context::Share;

@@ -1,12 +1,12 @@
 //! End dates and retirement of sites. A retired site keeps its history and admits no new events.
 
-use crate::state::sensing::enrolment::TokenState;
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_common::time::Timestamp;
 
 use crate::state::actor::{Handler, Scope};
 use crate::state::effects::Effects;
 use crate::state::receipt::Receipt;
+use crate::state::sensing::enrolment::TokenState;
 use crate::state::storage::record::record;
 use crate::state::storage::table::{Entity, Removable};
 use crate::state::{Entry, State};

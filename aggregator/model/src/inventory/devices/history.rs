@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
+use crate::detection::findings::Involvement;
 use crate::members::Time;
 
 /// An entry in a device's history.
@@ -18,6 +19,10 @@ pub struct ChangeView {
     pub what: String,
     /// New value.
     pub value: String,
+    /// For a finding whose source only reached the device: `answered` or `reached`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub involvement: Option<Involvement>,
     /// Source attribute or finding ID.
     pub source: Option<String>,
     /// Site of the observation.

@@ -5,8 +5,7 @@ use wardmesh_common::id::SiteId;
 
 use crate::ToSchema;
 use crate::members::Time;
-use crate::sets::BlockedVerdict;
-use crate::sets::Direction;
+use crate::sets::{BlockedVerdict, Direction};
 
 /// The blocked calls of one service between the devices and one network.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]

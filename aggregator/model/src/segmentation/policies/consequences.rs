@@ -1,7 +1,8 @@
 //! What containing a finding would interrupt.
 
-use crate::ToSchema;
 use serde::Deserialize;
+
+use crate::ToSchema;
 
 /// The effects of responding to a finding, at all of its sites.
 #[derive(Deserialize, ToSchema)]

@@ -3,9 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::ToSchema;
-use crate::sets::Direction;
-use crate::sets::Family;
-use crate::sets::ServiceKind;
+use crate::sets::{Direction, Family, ServiceKind};
 
 /// The verdict of the rules for every address and service.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]

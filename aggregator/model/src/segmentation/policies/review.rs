@@ -7,8 +7,7 @@ use wardmesh_common::id::{DeviceId, SiteId};
 
 use crate::ToSchema;
 use crate::segmentation::policies::reach::{ReachGroup, ReachTable};
-use crate::sets::NeedStatus;
-use crate::sets::PolicyQuestionKind;
+use crate::sets::{NeedStatus, PolicyQuestionKind};
 
 /// The facts to know before approving a policy. A patch and a block have only `cautions`.
 #[derive(Debug, Default, Deserialize, Serialize, ToSchema)]

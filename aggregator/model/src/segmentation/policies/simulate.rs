@@ -10,8 +10,7 @@ use crate::ToSchema;
 use crate::inventory::summary::NamedDevice;
 use crate::members::Time;
 use crate::segmentation::policies::review::ReviewView;
-use crate::sets::Direction;
-use crate::sets::PolicyLevel;
+use crate::sets::{Direction, PolicyLevel};
 use crate::system::data_gaps::PeriodWithoutData;
 
 /// The traffic to simulate on.
@@ -47,6 +46,8 @@ pub struct PolicySimulation {
     pub next_offset: Option<usize>,
     /// Gaps in the recorded traffic, inferred roles and devices that exports leave out.
     pub warnings: Vec<String>,
+    /// Those of the warnings that are not the forecast, which each site has.
+    pub limits: Vec<String>,
     /// The periods for which a simulated site lacks data.
     pub without_data: Vec<PeriodWithoutData>,
 }

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use wardmesh_domain::documents::{Account, AccountHistory, LastSignIn, PROVIDER_PREFIX, Person};
-use wardmesh_model::access::people::PersonView;
-use wardmesh_model::access::people::{PersonState, TokenKind};
+use wardmesh_model::access::people::{PersonState, PersonView, TokenKind};
 use wardmesh_model::sets::SignInMethod;
 
 use crate::QueryApi;

@@ -4,7 +4,7 @@ use wardmesh_domain::state::resources::weights::Factor;
 use wardmesh_inventory::local_time::iso_date;
 use wardmesh_model::inventory::device_row::{Assessment, RiskReason, RiskView};
 use wardmesh_vulnerabilities::exposures::Checked;
-use wardmesh_vulnerabilities::risk::{Reason, Risk, level};
+use wardmesh_vulnerabilities::risk::{Reason, Risk, RiskLevel};
 
 pub fn risk_view(risk: &Risk<'_>) -> RiskView {
     let view = |Reason { factor, points, detail, display_detail }| RiskReason {
@@ -18,7 +18,7 @@ pub fn risk_view(risk: &Risk<'_>) -> RiskView {
     let (score, reasons) = (risk.score(), risk.reasons().into_iter().map(view).collect());
     RiskView {
         score,
-        level: level(score),
+        level: RiskLevel::of(score),
         reasons,
         end_of_life: risk.end_of_life(),
         support_ends: risk.support_ends.map(iso_date),

@@ -13,7 +13,7 @@ use wardmesh_domain::state::inventory::surroundings::Surroundings;
 use wardmesh_inventory::cmms::service::{IN_SERVICE, LEAVING, OUT_OF_SERVICE};
 use wardmesh_inventory::look_alikes;
 use wardmesh_inventory::summary::{display_name, primary_ip, respelt_vendor};
-use wardmesh_vulnerabilities::risk::{Risk, level};
+use wardmesh_vulnerabilities::risk::{Risk, RiskLevel};
 
 use super::Row;
 use crate::inventory::in_effect;
@@ -93,7 +93,7 @@ impl Attribute {
             None => "",
         };
         [
-            level(risk.score()).as_str(),
+            RiskLevel::of(risk.score()).as_str(),
             risk.assessed.software_titles(),
             risk.checked.as_str(),
             exposed,

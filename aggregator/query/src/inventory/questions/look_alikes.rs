@@ -44,6 +44,7 @@ const STRANGER_RATIO: u32 = 10;
 pub struct Group {
     pub service: String,
     pub title: String,
+    pub behaviour: String,
     /// An earlier answer said that the service's users differ.
     pub is_split: bool,
     /// The sites of its hosts.
@@ -223,6 +224,7 @@ impl<'a> Draft<'a> {
         let group = Group {
             service: self.service.to_owned(),
             title: wording.title(),
+            behaviour: format!("{} {}", wording.verb, wording.object),
             is_split: self.groups.iter().any(|group| group.is_split),
             sites: sites.into_iter().map(str::to_owned).collect(),
             scope: scope.to_vec(),
@@ -235,7 +237,7 @@ impl<'a> Draft<'a> {
         };
         let topic = Topic {
             kind: QuestionKind::LookAlikes,
-            text: format!("What are the devices that {} {}?", wording.verb, wording.object),
+            text: format!("What are the devices that {}?", group.behaviour),
             proposed: proposed.unwrap_or_default(),
             alternatives: vec![MIXED.to_owned(), IGNORE.to_owned()],
             meanwhile: "They have no precise class. Those without any are protected as equipment in a 'clinical' network.",

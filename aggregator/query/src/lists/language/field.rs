@@ -88,7 +88,9 @@ impl Type {
             (Value::Number(score), Self::Score) => {
                 format!(
                     "{score} {}",
-                    wording::label(wardmesh_vulnerabilities::risk::level(*score as u8).as_str())
+                    wording::label(
+                        wardmesh_vulnerabilities::risk::RiskLevel::of(*score as u8).as_str()
+                    )
                 )
             }
             (Value::Number(number), _) => number.to_string(),

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use wardmesh_common::wording;
 use wardmesh_inventory::keys::key_of;
-use wardmesh_vulnerabilities::risk::level;
+use wardmesh_vulnerabilities::risk::RiskLevel;
 
 use super::order::append_key;
 use super::{Context, Path, Source, Type, Value, quoted};
@@ -39,7 +39,9 @@ impl Values<'_> {
         let Path { name, kind, .. } = self.path;
         let text = match value {
             Some(Value::Text(text)) => text.to_string(),
-            Some(Value::Number(score)) if *kind == Type::Score => level(*score as u8).to_string(),
+            Some(Value::Number(score)) if *kind == Type::Score => {
+                RiskLevel::of(*score as u8).to_string()
+            }
             Some(Value::Number(number)) => number.to_string(),
             Some(time) => format!("{:.10}", kind.words(time, self.context)),
             None => String::new(),

@@ -13,9 +13,10 @@ use wardmesh_inventory::classify::{Category, Knowledge};
 use wardmesh_inventory::cmms::import::list_name;
 use wardmesh_inventory::scanner_exports::Format;
 use wardmesh_inventory::summary::{display_name, primary_ip};
+use wardmesh_model::envelope::Consistency;
 use wardmesh_model::inventory::equipment_import::ImportView;
 use wardmesh_vulnerabilities::exposures::Catalogue;
-use wardmesh_vulnerabilities::risk::level;
+use wardmesh_vulnerabilities::risk::RiskLevel;
 
 use super::{NAMED_MAX, Sync, cause};
 use crate::access::principal::Principal;
@@ -27,7 +28,6 @@ use crate::system::connectors::name_in_result;
 use crate::table::choices;
 use crate::vulnerabilities::scan_import;
 use crate::{QueryApi, aside};
-use wardmesh_model::envelope::Consistency;
 
 impl Sync {
     pub(super) async fn inventory(&mut self, client: Client) -> Result<(), String> {
@@ -248,8 +248,10 @@ fn observed(
     let all = visible_devices(api, principal).filter_map(|device| {
         let value = |field| device.value(field).unwrap_or_default().to_owned();
         let risk = scorer.assess(&device, None, |risk| match risk.checked.gap() {
-            Some(gap) => format!("{}, not fully assessed: {}", level(risk.score()), gap.in_words()),
-            None => level(risk.score()).to_string(),
+            Some(gap) => {
+                format!("{}, not fully assessed: {}", RiskLevel::of(risk.score()), gap.in_words())
+            }
+            None => RiskLevel::of(risk.score()).to_string(),
         });
         let place = api
             .view_of(principal)

@@ -15,9 +15,8 @@ use wardmesh_connectors::taxii;
 use wardmesh_detection::indicators::feed::Feed;
 use wardmesh_domain::documents::{FeedCursor, FeedIndicators};
 use wardmesh_domain::state::Feature;
-use wardmesh_domain::state::detection::hunts::HuntState;
 use wardmesh_domain::state::detection::hunts::{
-    LIST_ENTRIES_MAX, ListRevision, NewSearch, Options, Search, indicator_of,
+    HuntState, LIST_ENTRIES_MAX, ListRevision, NewSearch, Options, Search, indicator_of,
 };
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::resources::connectors::{Connector, Source};

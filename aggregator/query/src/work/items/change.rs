@@ -10,8 +10,7 @@ use wardmesh_domain::state::detection::work::{
 };
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::receipt::Receipt;
-use wardmesh_model::sets::RiskLevel;
-use wardmesh_vulnerabilities::risk::{Remedy, level};
+use wardmesh_vulnerabilities::risk::{Remedy, RiskLevel};
 
 use super::{remedy_filter, within_sites};
 use crate::consistency::WAIT_DEFAULT;
@@ -240,7 +239,7 @@ async fn describe(api: &QueryApi, asked: &Requester, task: &mut Task) -> Result<
                 return Err(refusal(cause).hint("Use that item, or choose other sites."));
             }
             task.subject = remedy.key();
-            task.severity = severity_of(level(score));
+            task.severity = severity_of(RiskLevel::of(score));
             Ok(remedy.instruction(None))
         }
         Origin::Finding => {

@@ -1,8 +1,7 @@
 //! `GET /findings/{id}/devices`: every device of a finding.
 
 use wardmesh_domain::state::detection::finding_devices::Role;
-use wardmesh_model::detection::findings::FindingDevice;
-use wardmesh_model::detection::findings::HostPart;
+use wardmesh_model::detection::findings::{FindingDevice, HostPart};
 
 use super::read_id;
 use super::view::finding_host;

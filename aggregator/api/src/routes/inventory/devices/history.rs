@@ -51,6 +51,7 @@ fn observed(device: &Device) -> Vec<ChangeView> {
         value: change.value.into_owned(),
         source: change.source.map(str::to_owned),
         site: change.site.cloned(),
+        involvement: None,
         by: None,
         reason: None,
     });
@@ -68,6 +69,7 @@ fn decided(state: &Pinned<'_>, device: &Device) -> Vec<ChangeView> {
         value: deed.detail.clone(),
         source: None,
         site: None,
+        involvement: None,
         by: Some(deed.by.clone()),
         reason: Some(deed.reason.clone()).filter(|reason| !reason.is_empty()),
     });
@@ -81,11 +83,11 @@ fn found(state: &Pinned<'_>, device: &Device) -> Vec<ChangeView> {
     let changes = findings.map(|(involvement, finding)| ChangeView {
         at: time(finding.raised_at),
         what: "finding".to_owned(),
-        value: match involvement {
-            Involvement::Answered => format!("Reached, and answered: {}", finding.title),
-            Involvement::Reached => format!("Reached, and did not answer: {}", finding.title),
-            _ => finding.title.clone(),
+        value: match involvement.reach() {
+            Some(reach) => format!("{reach}: {}", finding.title),
+            None => finding.title.clone(),
         },
+        involvement: Some(involvement).filter(|one| *one != Involvement::Affected),
         source: Some(finding.id.to_string()),
         site: None,
         by: None,

@@ -5,8 +5,9 @@ use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_inventory::cmms::differences::{Difference, differences};
 use wardmesh_inventory::summary::display_name;
-use wardmesh_model::inventory::devices::reconciliation::Discrepancy;
-use wardmesh_model::inventory::devices::reconciliation::{DifferenceView, ReconciledView};
+use wardmesh_model::inventory::devices::reconciliation::{
+    DifferenceView, Discrepancy, ReconciledView,
+};
 
 use super::LOOKS_MAX;
 use crate::http::choices::Discrepancies;

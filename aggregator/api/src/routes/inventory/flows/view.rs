@@ -4,8 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use wardmesh_inventory::flows::Total;
 use wardmesh_inventory::summary::DeviceSummary;
-use wardmesh_model::inventory::flows::FlowDirection;
-use wardmesh_model::inventory::flows::{FlowView, HostView};
+use wardmesh_model::inventory::flows::{FlowDirection, FlowView, HostView};
 use wardmesh_store::rollups::End;
 
 use crate::access::principal::Principal;

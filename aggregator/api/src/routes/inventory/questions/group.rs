@@ -25,6 +25,7 @@ pub(super) fn group_view(group: &Group) -> GroupView {
     GroupView {
         service: group.service.clone(),
         title: group.title.clone(),
+        behaviour: group.behaviour.clone(),
         is_split: group.is_split,
         sites: group.sites.clone(),
         filter: group.filter.clone(),

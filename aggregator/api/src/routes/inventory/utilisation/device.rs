@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use wardmesh_inventory::utilisation::{BEDSIDE, Calendar, DAYS, Load, Signal, current};
-use wardmesh_model::inventory::utilisation::UseState;
-use wardmesh_model::inventory::utilisation::{DayOfUse, UseTotals, Utilisation, WeekdayUse};
+use wardmesh_model::inventory::utilisation::{
+    DayOfUse, UseState, UseTotals, Utilisation, WeekdayUse,
+};
 use wardmesh_query::inventory::utilisation::named_unit;
 use wardmesh_store::rollups::HourOfUse;
 

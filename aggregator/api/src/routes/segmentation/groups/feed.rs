@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_segmentation::rulesets::lists::{List, ListFormat, Listed};
 use wardmesh_vulnerabilities::exposures::Checked;
-use wardmesh_vulnerabilities::risk::level;
+use wardmesh_vulnerabilities::risk::RiskLevel;
 
 use super::{find, members, notice};
 use crate::access::principal::Principal;
@@ -55,7 +55,7 @@ async fn fetch_group(api: Api, Path(name): Path<String>, asked: Asked) -> Reply 
             let risk = if risk_score == 0 && matches!(risk.checked, Checked::Not(_)) {
                 "not_assessed"
             } else {
-                level(risk_score).as_str()
+                RiskLevel::of(risk_score).as_str()
             };
             devices.push(Listed {
                 id: device.id,

@@ -1,9 +1,7 @@
 //! A policy's reach table, and its summary as groups of hosts, in JSON.
 
-use wardmesh_model::segmentation::policies::reach::ReachRowKind;
-use wardmesh_model::segmentation::policies::reach::ReachState;
 use wardmesh_model::segmentation::policies::reach::{
-    ReachCell, ReachColumn, ReachGroup, ReachRow, ReachTable,
+    ReachCell, ReachColumn, ReachGroup, ReachRow, ReachRowKind, ReachState, ReachTable,
 };
 use wardmesh_segmentation::picture::Group;
 use wardmesh_segmentation::reach::{Cell, Reach, Row, Subject};

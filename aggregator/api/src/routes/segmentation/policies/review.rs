@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use wardmesh_model::segmentation::policies::review::InternetAccess;
 use wardmesh_model::segmentation::policies::review::{
-    CareNetwork, HostDecision, NeedView, PolicyCaution, PolicyQuestion, ReviewView, ReviewedDevice,
-    SiteReview,
+    CareNetwork, HostDecision, InternetAccess, NeedView, PolicyCaution, PolicyQuestion, ReviewView,
+    ReviewedDevice, SiteReview,
 };
 use wardmesh_segmentation::block::offenders_at;
 use wardmesh_segmentation::picture::{self, Access};

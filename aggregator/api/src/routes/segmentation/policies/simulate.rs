@@ -12,6 +12,7 @@ use wardmesh_segmentation::rulesets::Format;
 use wardmesh_segmentation::simulate::Simulated;
 use wardmesh_segmentation::site::Site;
 use wardmesh_segmentation::traffic::Conversation;
+use wardmesh_segmentation::warnings::Warning;
 
 use crate::query::inventory::summary::named_device;
 use crate::query::segmentation::simulations::{Outcome, Trial};
@@ -48,6 +49,7 @@ fn policy_simulation(
         sites: outcomes.iter().map(|one| site_simulation(one, outcomes.len() == 1)).collect(),
         blocked: listed.map(|(site, one, entry)| blocked_flow(site, one, entry)).collect(),
         next_offset: offset.checked_add(LISTED_MAX).filter(|next| *next < blocked().count()),
+        limits: warnings.iter().filter(|one| Warning::forecast(one).is_none()).cloned().collect(),
         warnings,
         without_data: Vec::new(),
     }

@@ -3,8 +3,7 @@
 use std::net::IpAddr;
 
 use wardmesh_domain::state::resources::segmentation::{Protocol, Revision};
-use wardmesh_model::segmentation::policies::verdict::Enforcement;
-use wardmesh_model::segmentation::policies::verdict::{ReachAnswer, ReachVerdict};
+use wardmesh_model::segmentation::policies::verdict::{Enforcement, ReachAnswer, ReachVerdict};
 use wardmesh_segmentation::site::Site;
 use wardmesh_segmentation::verdict::{Connection, Decision};
 

@@ -7,9 +7,8 @@ use wardmesh_domain::mud::Allowed;
 use wardmesh_domain::state::resources::segmentation::{
     Approval, Definition, Draft, Family, Peer, Revision, Rollout, Verdict,
 };
-use wardmesh_model::segmentation::policies::RolloutStatus;
 use wardmesh_model::segmentation::policies::{
-    AllowedView, AnsweredNeed, CoveredNetworks, PolicyView, RolloutView,
+    AllowedView, AnsweredNeed, CoveredNetworks, PolicyView, RolloutStatus, RolloutView,
 };
 use wardmesh_query::segmentation::approvals::approvers_of;
 use wardmesh_segmentation::level::Level;

@@ -4,8 +4,7 @@ use wardmesh_domain::state::receipt::Receipt;
 use wardmesh_domain::state::size_of_record;
 use wardmesh_domain::state::vulnerabilities::advisories::Notice;
 use wardmesh_domain::state::vulnerabilities::publications::PUBLICATION_BYTES_MAX;
-use wardmesh_model::vulnerabilities::advisories::DocumentKind;
-use wardmesh_model::vulnerabilities::advisories::Imported;
+use wardmesh_model::vulnerabilities::advisories::{DocumentKind, Imported};
 use wardmesh_vulnerabilities::advisories::records::archive::{is_bulk, spool_in_memory};
 use wardmesh_vulnerabilities::advisories::{self, Csaf, CsafError};
 

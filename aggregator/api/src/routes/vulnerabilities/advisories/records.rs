@@ -5,8 +5,7 @@ use wardmesh_domain::documents::FeedProduct;
 use wardmesh_domain::state::size_of_record;
 use wardmesh_domain::state::vulnerabilities::imports::{KEY_BYTES_MAX, Part, PartImport};
 use wardmesh_files::json;
-use wardmesh_model::vulnerabilities::advisories::DocumentKind;
-use wardmesh_model::vulnerabilities::advisories::Imported;
+use wardmesh_model::vulnerabilities::advisories::{DocumentKind, Imported};
 use wardmesh_vulnerabilities::advisories::records::CveRecord;
 use wardmesh_vulnerabilities::advisories::records::archive::{
     Item, WalkError, Walker, spool_in_memory,

@@ -5,9 +5,8 @@ use std::cmp::Reverse;
 use wardmesh_domain::documents::Deadlines;
 use wardmesh_domain::state::vulnerabilities::device_dispositions::Treatment;
 use wardmesh_domain::state::vulnerabilities::dispositions::Target;
-use wardmesh_model::vulnerabilities::exposures::TreatmentScope;
 use wardmesh_model::vulnerabilities::exposures::{
-    ExposureView, GroupView, InstalledView, PriorityView, TermView, TreatmentView,
+    ExposureView, GroupView, InstalledView, PriorityView, TermView, TreatmentScope, TreatmentView,
 };
 use wardmesh_vulnerabilities::exposures::{
     Assessed, Match, Priority, Rated, SOFTWARE_PREFIX, Selection, Term,

@@ -1,6 +1,7 @@
 //! Risk scores, ranked devices and actions as the API shows them.
 
 use std::borrow::Cow;
+
 use wardmesh_domain::documents::Deadlines;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::evidence::Field;

@@ -6,8 +6,7 @@ use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::resources::risk_history::day;
 use wardmesh_inventory::summary::DeviceSummary;
 use wardmesh_model::envelope::Meta;
-use wardmesh_model::work::figures::Movement;
-use wardmesh_model::work::figures::{ChangedDevice, FigureChange};
+use wardmesh_model::work::figures::{ChangedDevice, FigureChange, Movement};
 
 use crate::query::inventory::device_row::risk::risk_view;
 use crate::query::work::figures::members::{self, MEMBERS_MAX, Move, WEEK_DAYS};

@@ -2,8 +2,7 @@
 
 use wardmesh_domain::state::vulnerabilities::device_dispositions::Remedy;
 use wardmesh_model::sets::Disposition;
-use wardmesh_model::work::items::AcceptanceScope;
-use wardmesh_model::work::items::AcceptanceView;
+use wardmesh_model::work::items::{AcceptanceScope, AcceptanceView};
 
 use crate::routes::prelude::*;
 

@@ -4,8 +4,7 @@ use wardmesh_common::rule::RuleName;
 use wardmesh_model::detection::findings::FindingView;
 use wardmesh_model::detection::guides::GuideView;
 use wardmesh_model::segmentation::policies::PolicyView;
-use wardmesh_model::sets::PolicyKind;
-use wardmesh_model::sets::{FindingStatus, PolicyPeer};
+use wardmesh_model::sets::{FindingStatus, PolicyKind, PolicyPeer};
 use wardmesh_model::system::contacts::{SiteContact, SiteContacts};
 
 use super::{TRANSITIONS, suppressions};

@@ -173,26 +173,14 @@ fn summary(result: &ImportView) -> String {
     format!("Imported: {}.", counts.join(", "))
 }
 
-/// The headings that the refusal of a file quotes.
-fn quoted_headings(failure: &Failure) -> Vec<&str> {
-    let quoted = failure.detail.split_once("(found: ").and_then(|(_, rest)| rest.rsplit_once(')'));
-    quoted.into_iter().flat_map(|(all, _)| all.split(", ")).filter(|one| !one.is_empty()).collect()
-}
-
-/// Whether the refusal of a file asks for a field's column.
-fn is_missing(outcome: &Result<ImportView, Failure>, field: &str) -> bool {
-    outcome
-        .as_ref()
-        .is_err_and(|failure| failure.detail.contains(&format!(" for {field} is missing")))
-}
-
 /// A control for each field. If the file could not be read, its headings are only suggestions.
 fn mapping(page: &Page, form: &Form, outcome: &Result<ImportView, Failure>) -> Html {
     let layout = outcome.as_ref().ok().map(|result| &result.layout);
+    let missing = outcome.as_ref().err().and_then(|failure| failure.missing_column.as_deref());
     html! {
-        @if let Err(failure) = outcome {
+        @if outcome.is_err() {
             p { "If no identifying column was recognised, enter the heading of the asset tag, serial number or MAC address." }
-            datalist id="headings" { @for heading in quoted_headings(failure) { option value=(heading) {} } option value=(SKIP) {} }
+            datalist id="headings" { @for heading in missing.iter().flat_map(|missing| &missing.headings) { option value=(heading) {} } option value=(SKIP) {} }
         }
         div.fields {
             @for name in FIELDS {
@@ -200,7 +188,7 @@ fn mapping(page: &Page, form: &Form, outcome: &Result<ImportView, Failure>) -> H
                 @let label = ui::label(match name { "lifecycle" => "status", "nomenclature" => "description", name => name });
                 @let field = Field::new(&key, &label).value(form.get(&key));
                 @if let Some(layout) = layout { (column_choice(field, name, form.get(&key), layout)) }
-                @else if FIELDS[..3].contains(&name) || !form.get(&key).is_empty() || is_missing(outcome, name) { (field.suggesting("headings")) }
+                @else if FIELDS[..3].contains(&name) || !form.get(&key).is_empty() || missing.is_some_and(|missing| missing.field.text() == name) { (field.suggesting("headings")) }
             }
             (Field::new("sheet", "Worksheet").value(form.get("sheet")).placeholder("Automatic").text())
             (destination(page, form.get("site"), form.get("list")))

@@ -6,14 +6,14 @@ mod queue;
 #[cfg(test)]
 mod tests;
 
+use evidence::Evidence;
+use queue::Queue;
 use serde::de::IgnoredAny;
 use wardmesh_model::inventory::look_alikes::AnswerView;
 use wardmesh_model::inventory::questions::{GroupView, QuestionView};
 
 use crate::figures::Figures;
 use crate::prelude::*;
-use evidence::Evidence;
-use queue::Queue;
 
 const PATH: &str = "/devices/look-alikes";
 
@@ -97,10 +97,7 @@ pub(super) async fn show(page: Page) -> Reply {
 fn title(page: &Page, question: Question<'_>) -> Html {
     let devices = page.link("/devices").with("filter", &question.group.filter);
     let count = html! { a href=(devices) { (ui::plural(question.view.devices, "device")) } };
-    html! { h2 {
-        @if let Some((before, after)) = question.view.question.split_once("devices") { (before) (count) (after) }
-        @else { (question.view.question) " " (count) }
-    } }
+    html! { h2 { "What are the " (count) " that " (question.group.behaviour) "?" } }
 }
 
 async fn panel(

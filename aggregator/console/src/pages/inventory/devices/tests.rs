@@ -181,7 +181,11 @@ async fn a_preview_asks_about_statuses_and_descriptions_and_sends_the_answers() 
 
 #[tokio::test]
 async fn an_unrecognised_file_can_still_be_mapped() {
-    let api = FakeApi::new().failing("POST /devices/import", 400, "no header row (found: Nr, Typ)");
+    let api = FakeApi::new().refusing(
+        "POST /devices/import",
+        400,
+        json!({"detail": "no header row", "missing_column": {"headings": ["Nr", "Typ"]}}),
+    );
     let answer = api.upload("/console/devices/import", &[], "Nr\n7\n").await;
     for text in
         ["no header row", "<option value=\"Typ\">", "name=\"column_serial\"", "name=\"content\""]

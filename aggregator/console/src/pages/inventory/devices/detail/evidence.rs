@@ -1,6 +1,6 @@
 //! Why a device is identified as it is, and how that knowledge grew.
 
-use wardmesh_model::detection::findings::FindingView;
+use wardmesh_model::detection::findings::{FindingView, Involvement};
 use wardmesh_model::inventory::devices::EvidenceView;
 use wardmesh_model::inventory::devices::classification::{ClassifiedAttribute, SupportingFact};
 use wardmesh_model::inventory::devices::history::ChangeView;
@@ -57,13 +57,9 @@ pub(super) async fn timeline(page: &Page, id: &str) -> Result<Html, Failure> {
         let finding: Option<FindingView> = page.optional(Link::api("/findings").join(id)).await?;
         titles.extend(finding.map(|finding| (id, finding.display_title)));
     }
-    // The API puts a device's involvement before the title.
     let finding = |change: &ChangeView| {
         let (text, title) = (change.value.as_str(), titles.get(change.source.text()));
-        let involvement = text
-            .split_once(": ")
-            .map(|(first, _)| first)
-            .filter(|first| first.starts_with("Reached"));
+        let involvement = change.involvement.and_then(Involvement::reach);
         html! { (title.map_or(text, String::as_str)) small { (involvement.unwrap_or_default()) } }
     };
     let table = Table::new("Timeline").columns(&["Time", "Change", "Value", "Source"]);

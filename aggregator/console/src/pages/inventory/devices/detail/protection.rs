@@ -2,8 +2,7 @@
 
 use wardmesh_model::inventory::devices::DeviceDetail;
 use wardmesh_model::segmentation::policies::{AllowedView, PolicyView};
-use wardmesh_model::sets::PolicyKind;
-use wardmesh_model::sets::PolicyLevel;
+use wardmesh_model::sets::{PolicyKind, PolicyLevel};
 use wardmesh_model::vulnerabilities::exposures::ExposureView;
 use wardmesh_model::vulnerabilities::recalls::RecallView;
 

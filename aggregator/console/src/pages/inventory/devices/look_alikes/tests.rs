@@ -14,7 +14,7 @@ fn question(service: &str, makers: &[&str]) -> Value {
     let group = json!({
         "service": service, "title": service, "filter": "looks_like:x", "new_devices": 30,
         "registrants": Vec::from_iter(makers.iter().map(registrant)),
-        "left_out": { "computers": 2, "other_registrants": 1 },
+        "behaviour": format!("call {service}"), "left_out": { "computers": 2, "other_registrants": 1 },
     });
     json!({
         "id": "q_1", "kind": "look-alikes", "question": format!("What are the devices that call {service}?"),
