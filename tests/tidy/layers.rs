@@ -21,7 +21,7 @@ const COMMON: Layers = &[
     ("text", &[]),
     ("switch_ports", &[]),
     ("rule", &[]),
-    ("wording", &["rule"]),
+    ("wording", &["rule", "time"]),
     ("doctor", &["event", "time", "wording"]),
     ("memory_limit", &[]),
     ("shutdown", &[]),

@@ -2,8 +2,8 @@
 
 use wardmesh_common::rule::RuleName;
 use wardmesh_common::wording::counted;
+use wardmesh_domain::correlate::host_role::HostRole::{self, Monitoring, Proxy, Scanner};
 use wardmesh_domain::state::detection::findings::Severity;
-use wardmesh_domain::state::detection::settings::HostRole::{self, Monitoring, Proxy, Scanner};
 
 use self::Ability::{ChangeFiles, Connect, Disrupt, Prepare, RunCode, TakeData};
 use self::Grade::{Decisive, Serious, Unusual, Weak};

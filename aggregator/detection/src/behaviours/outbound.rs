@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use wardmesh_domain::state::detection::settings::HostRole;
+use wardmesh_domain::correlate::host_role::HostRole;
 use wardmesh_inventory::flows::Host;
 
 use super::acts::{MB, Object, Topic};

@@ -1,7 +1,7 @@
 //! The relation of an act's two hosts, which tells a change in the hospital from an attack.
 
 use wardmesh_common::id::DeviceId;
-use wardmesh_domain::state::detection::settings::HostRole;
+use wardmesh_domain::correlate::host_role::HostRole;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::resources::segmentation::Direction;
 use wardmesh_inventory::flows;

@@ -1,8 +1,8 @@
 //! Acts on servers: directory queries, transfers and connection floods.
 
 use wardmesh_common::wording::counted;
+use wardmesh_domain::correlate::host_role::HostRole;
 use wardmesh_domain::state::detection::expectations::SHARED;
-use wardmesh_domain::state::detection::settings::HostRole;
 
 use super::acts::{Service, Topic};
 use super::case::Case;

@@ -10,7 +10,7 @@ use Tactic::{
 use wardmesh_common::rule::RuleName;
 
 use super::Severity::{self, High, Informational, Low, Medium};
-use crate::state::detection::settings::HostRole;
+use crate::correlate::host_role::HostRole;
 
 /// The unit that gets a finding of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -14,6 +14,7 @@ use wardmesh_common::rule::RuleName;
 use wardmesh_common::time::Timestamp;
 
 pub mod catalogue;
+pub mod host_role;
 pub mod reference;
 mod rules;
 mod subject;

@@ -13,10 +13,10 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 use wardmesh_common::id::{DeviceId, SiteId, TenantId};
+use wardmesh_domain::correlate::host_role::HostRole;
 use wardmesh_domain::documents::{self, AddressUse};
 pub use wardmesh_domain::documents::{Addresses, Use};
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::detection::settings::HostRole;
 use wardmesh_domain::state::inventory::devices::Device;
 use wardmesh_domain::state::inventory::sharing::Sharing;
 

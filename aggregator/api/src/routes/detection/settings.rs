@@ -6,9 +6,10 @@ use std::time::Duration;
 use ipnet::IpNet;
 use wardmesh_common::net::is_public;
 use wardmesh_common::time::span;
+use wardmesh_domain::correlate::host_role::HostRole;
 use wardmesh_domain::state::Feature;
 use wardmesh_domain::state::detection::settings::{
-    Authorisation, DetectionSettings, HostRole, LearningPeriod,
+    Authorisation, DetectionSettings, LearningPeriod,
 };
 use wardmesh_model::detection::settings::{HostAuthorisation, HostView, NewLearningPeriod};
 

@@ -9,50 +9,19 @@ use wardmesh_common::id::{SiteId, TenantId};
 
 use super::deviations::LEARNING;
 use super::exceptions::role_id;
+use crate::correlate::host_role::HostRole;
 use crate::state::State;
 use crate::state::actor::{Actor, Handler, Scope, Scoped};
 use crate::state::inventory::plan::Realm;
 use crate::state::receipt::Receipt;
-use crate::state::storage::record::{record, words};
+use crate::state::storage::record::{coded, record};
 use crate::state::storage::table::Entity;
 use crate::state::storage::text::{REASON_LENGTH_MAX, clipped, clipped_to};
 
 /// Authorised hosts of one site, and the same number for all sites together.
 const HOSTS_MAX: usize = 256;
 
-/// The job that a host is authorised to do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum HostRole {
-    /// A vulnerability or discovery scanner.
-    Scanner,
-    /// A server that polls many hosts.
-    Monitoring,
-    /// A web proxy.
-    Proxy,
-    /// A DHCP server.
-    DhcpServer,
-    /// A resolver that DHCP or router advertisements may name.
-    DnsServer,
-    /// A gateway or IPv6 router.
-    Router,
-    /// A server of infusion pumps.
-    PumpServer,
-    /// A host from which others are administered or updated. Since apply version 7.
-    Administration,
-}
-
-wardmesh_common::words_in_json!(HostRole);
-
-words!(HostRole {
-    Scanner => "scanner",
-    Monitoring => "monitoring",
-    Proxy => "proxy",
-    DhcpServer => "dhcp-server",
-    DnsServer => "dns-server",
-    Router => "router",
-    PumpServer => "pump-server",
-    Administration => "administration",
-});
+coded!(HostRole);
 
 /// A role for some addresses.
 #[derive(Clone, Debug, PartialEq, Eq)]

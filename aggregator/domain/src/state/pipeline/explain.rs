@@ -12,11 +12,11 @@ use wardmesh_common::time::Timestamp;
 use super::attribute::CONCURRENT;
 use super::observe::Step;
 use super::signals::is_medical_device;
-use crate::state::detection::learning::ADMINISTRATION_PORTS;
-use crate::state::detection::routine::{KNOWN_ANSWERED_MIN, is_dock, is_virtual};
-use crate::state::detection::settings::HostRole::{
+use crate::correlate::host_role::HostRole::{
     self, Administration, DhcpServer, DnsServer, Monitoring, Proxy, PumpServer, Router, Scanner,
 };
+use crate::state::detection::learning::ADMINISTRATION_PORTS;
+use crate::state::detection::routine::{KNOWN_ANSWERED_MIN, is_dock, is_virtual};
 use crate::state::inventory::devices::Device;
 use crate::state::inventory::evidence::Field;
 use crate::state::{Feature, State};

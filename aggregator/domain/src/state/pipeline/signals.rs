@@ -6,11 +6,11 @@ use wardmesh_common::rule::RuleName;
 
 use super::explain::new_resolvers;
 use super::observe::Step;
+use crate::correlate::host_role::HostRole;
 use crate::correlate::{Severity, catalogue, is_noticed};
 use crate::state::detection::alerts::Alert;
 use crate::state::detection::exceptions::Applied;
 use crate::state::detection::routine::{ANSWERS_ELSEWHERE, BROWSING_ANSWERED_MIN, ROUTINE};
-use crate::state::detection::settings::HostRole;
 use crate::state::inventory::batch_keys::Word;
 use crate::state::inventory::devices::Device;
 use crate::state::inventory::evidence::Field;

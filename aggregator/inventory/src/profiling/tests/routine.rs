@@ -1,10 +1,11 @@
 //! Each routine operation beside the same act by a stranger.
 
 use wardmesh_common::event::{Event, EventKind, Peer};
+use wardmesh_domain::correlate::host_role::HostRole;
 use wardmesh_domain::state::detection::findings::Severity::{
     self, High, Informational, Low, Medium,
 };
-use wardmesh_domain::state::detection::settings::{Authorisation, HostRole};
+use wardmesh_domain::state::detection::settings::Authorisation;
 use wardmesh_domain::state::intents::Intent;
 use wardmesh_domain::state::inventory::evidence::Field;
 use wardmesh_domain::state::inventory::labels::{Label, Speaker};

@@ -2,8 +2,8 @@
 
 use wardmesh_common::id::{SiteId, TenantId};
 use wardmesh_detection::behaviours::administrators::proposed;
+use wardmesh_domain::correlate::host_role::HostRole;
 use wardmesh_domain::state::State;
-use wardmesh_domain::state::detection::settings::HostRole;
 use wardmesh_inventory::summary::DeviceSummary;
 use wardmesh_model::inventory::questions::QuestionKind;
 

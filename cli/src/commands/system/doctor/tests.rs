@@ -103,7 +103,8 @@ fn a_sink_is_judged_without_its_finding() {
         "✓ sinks siem: last succeeded at 2026-03-02T08:05:00.000Z",
         "! sinks soar: no notification has been delivered yet; try it with 'wardmesh sinks test soar'",
     ];
-    assert!(lines.ends_with(&expected.map(str::to_owned)), "{lines:?}");
+    let of_sinks = lines.iter().filter(|line| line.contains(" sinks "));
+    assert_eq!(Vec::from_iter(of_sinks), expected);
 }
 
 #[test]

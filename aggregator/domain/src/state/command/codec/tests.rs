@@ -3,11 +3,12 @@
 use wardmesh_common::id::{DeviceId, TenantId};
 
 use super::*;
+use crate::correlate::host_role::HostRole;
 use crate::mud::Allowed;
 use crate::state::detection::alerts::{Alert, AlertKey, Alerts};
 use crate::state::detection::findings::{Severity, Triage};
 use crate::state::detection::hunts::{NewSearch, SearchReport};
-use crate::state::detection::settings::{Authorisation, HostRole, LearningPeriod};
+use crate::state::detection::settings::{Authorisation, LearningPeriod};
 use crate::state::detection::suppressions::{Scope, Suppress};
 use crate::state::detection::v1::hunts::{Hit, Progress, Quarry};
 use crate::state::detection::{announced, sinks};
