@@ -46,7 +46,7 @@ impl ErrorKind {
 pub struct Error<K = ErrorKind> {
     pub kind: K,
     pub detail: String,
-    pub hint: Option<Cow<'static, str>>,
+    pub hint: Option<Box<str>>,
     pub faults: Vec<Fault>,
     pub retry_after: Option<Duration>,
     pub revision: Option<u64>,
@@ -78,7 +78,7 @@ impl<K> Error<K> {
     }
 
     pub fn hint(mut self, hint: impl Into<Cow<'static, str>>) -> Self {
-        self.hint = Some(hint.into());
+        self.hint = Some(hint.into().into());
         self
     }
 

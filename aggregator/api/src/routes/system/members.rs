@@ -161,7 +161,7 @@ async fn changed(
         changed.map_err(|failure| failed((api, asked), &failure))?;
     let done = role == wanted || wanted == MemberRole::Learner;
     let status = if done { status } else { StatusCode::ACCEPTED };
-    let body = Json(MemberChangedView { member: member_view(member), role: role });
+    let body = Json(MemberChangedView { member: member_view(member), role });
     Ok(applied_at(index, (status, body).into_response()))
 }
 
