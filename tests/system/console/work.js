@@ -152,7 +152,8 @@ export function weeksWork({ scenario, demo, shows, inspect, download, seeds, tab
   });
 
   task("a scanner's report adds a flaw to a device", async (page) => {
-    const [device] = await demo.list("/devices?model=FluxPump+4");
+    // The pump that appears at two sites has left its latest address.
+    const device = (await demo.list("/devices?model=FluxPump+4")).find((pump) => pump.sites.length === 1);
     const report = `Plugin ID,CVE,Risk,Host,Name\n7,CVE-2099-0777,High,${device.ips[0]},A weak key\n`;
     await page.goto("/console/admin/feeds");
     const form = page.locator("form[action*='feeds/scans']");
