@@ -10,18 +10,23 @@ from pathlib import Path
 
 # In kB, about a tenth above the measured size. Before you raise one, see docs/develop/performance.md#build.
 BUDGETS = {
-    "analysis": 8_700,
-    "api": 9_500,
+    "api": 10_900,
     "cli": 5_800,
-    "common": 900,
-    "connectors": 900,
-    "console": 2_800,
+    "common": 600,
+    "connectors": 1_000,
+    "console": 5_400,
+    "detection": 1_800,
     "domain": 6_000,
-    "node": 4_900,
-    "query": 3_200,
+    "files": 400,
+    "inventory": 2_500,
+    "node": 4_700,
+    "query": 4_400,
     "raft": 900,
-    "sensor": 3_700,
-    "store": 500,
+    "segmentation": 2_500,
+    "sensor": 3_900,
+    "simulator": 400,
+    "store": 700,
+    "vulnerabilities": 3_200,
 }
 
 
